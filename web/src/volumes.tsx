@@ -160,7 +160,7 @@ function Backups({ volume, users, restored, onEnded }: { volume: string; users: 
   const restore = ({ name, at_ms: at }: Backup): Action => ({
     name: 'Restore', needs: 'admin', danger: true, ask: `Restore ${volume} from the backup of ${exactClock(at, now)}?`, done: '',
     tells: name.endsWith('.dump') ? `The restore stops ${services} until the dump has been loaded into a new volume. The current data is kept under another name.`
-      : `The restore stops ${services} until the files have been replaced. Data written since this backup is lost.`,
+      : `The restore stops ${services} until the files have been replaced. The current files are kept under another name if the box has the disk space.`,
     method: 'POST', path: `${path}/restore`, body: () => ({ backup: name }),
   })
   return (

@@ -8,8 +8,9 @@
 
 #include "api/backup/backup_test_results.h"
 #include "api/backup/dump_order.h"
+#include "api/backup/file_restore_orders.h"
+#include "api/backup/namesake_order.h"
 #include "api/backup/restore_views.h"
-#include "api/backup/snapshot_order.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
@@ -30,6 +31,7 @@
 #include "core/model/pool_label.h"
 #include "core/placement/fleet.h"
 #include "core/placement/host_path_refusal.h"
+#include "core/volumes/kept_volumes.h"
 
 namespace hs {
 namespace {
@@ -121,6 +123,77 @@ class CopyBody {
  private:
   json::value value_;
 };
+
+// Orders that a request names by a word of their own, so that a box that does not know them refuses them.
+struct NamedOrder {
+  const char* word;
+  VolumeWork work;
+  const char* pack;
+};
+constexpr NamedOrder kNamedOrders[] = {{kRestoreWork, VolumeWork::kReplace, kDumpPack},
+                                       {kRestoreWork, VolumeWork::kReplace, kLenientDumpPack},
+                                       {kSnapshotPack, VolumeWork::kReplace, kSnapshotPack},
+                                       {kSnapshotPack, VolumeWork::kReplace, kLenientSnapshotPack},
+                                       {kPathPack, VolumeWork::kPut, kPathPack},
+                                       {kNamesakesPack, VolumeWork::kCopies, kNamesakesPack}};
+
+Result<TransferVolumeCommand> TransferIn(const CopyBody& body, const std::string& volume) {
+  TransferVolumeCommand command;
+  const std::string word = body.Text("work");
+  if (const auto* named = std::ranges::find(kNamedOrders, word, &NamedOrder::word);
+      named != std::end(kNamedOrders)) {
+    command.work = named->work;
+    command.pack = named->pack;
+    if (body.Flag("accept_errors") && IsDumpOrder(command)) command.pack = kLenientDumpPack;
+    if (body.Flag("accept_errors") && IsSnapshotOrder(command)) command.pack = kLenientSnapshotPack;
+  } else if (const auto* work = std::ranges::find(kWorks, word); work != std::end(kWorks)) {
+    command.work = static_cast<VolumeWork>(work - std::begin(kWorks));
+    if (command.work != VolumeWork::kReplace) command.pack = body.Text("pack");
+    if (command.work == VolumeWork::kReplace && body.Flag("keep")) command.pack = kKeepingPack;
+    if (IsSnapshotOrder(command)) return BadInput("\"pack\" must be gzip, zstd or xz");
+  } else {
+    return BadInput(
+        "the request's field \"work\" must be read, replace, put, move, copies, fetch, test, remove or "
+        "restore");
+  }
+  command.volumes = {volume};
+  command.path = body.Text("path").empty() ? "." : body.Text("path");
+  if (IsSnapshotOrder(command) && !IsSnapshot(command.path))
+    return BadInput("\"path\" must name a backup of files in a restic repository");
+  if (IsPathOrder(command)) {
+    auto path = PathToRestore(command.path);
+    if (!path) return std::unexpected(path.error());
+    command.path = *std::move(path);
+  }
+  command.archive = body.Flag("archive");
+  command.replace = body.Flag("replace");
+  command.contents = body.Flag("contents");
+  command.backup = body.Text("backup");
+  if (ParseProvenance(body.Text("provenance"))) command.provenance = body.Text("provenance");
+  command.running = body.Flag("running") && command.work == VolumeWork::kRead;
+  return command;
+}
+
+// Returns why the volume's box cannot carry out the restore, or an empty string.
+std::string WhyNotRestored(const NodeView& view, const VolumeDoc& volume,
+                           const TransferVolumeCommand& command) {
+  const MemberMeta& box = *FindMember(view, volume.box)->meta;
+  const Format format = FormatOfVersion(box.version);
+  const bool is_other = volume.box != view.self;
+  if ((IsDumpOrder(command) || IsSnapshotOrder(command)) && format <= kFormatThird)
+    return fmt::format("{} is on {}, which runs version {}: upgrade that box, or run the command there",
+                       volume.name, box.name, box.version);
+  const Format last_strict = IsSnapshotOrder(command) ? kFormatFifth : kFormatFourth;
+  const char* lacked = AcceptsErrors(command) && format <= last_strict  ? "--accept-errors"
+                       : IsPathOrder(command) && format <= kFormatFifth ? "--path"
+                                                                        : nullptr;
+  if (lacked != nullptr && is_other)
+    return fmt::format("{} is on {}, whose version {} lacks {}: upgrade that box", volume.name, box.name,
+                       box.version, lacked);
+  if (IsPathOrder(command) && volume.state != VolumeState::kHere)
+    return volume.name + " has no data yet, or is being restored: omit --path to restore the whole volume";
+  return {};
+}
 
 // Why a box cannot take the volumes; empty: it can.
 std::string WhyNotOn(const NodeView& view, const Member& box, const std::vector<std::string>& volumes) {
@@ -354,29 +427,10 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
   const NodeView& view = call.view;
   const std::string& name = call.path.at("volume");
   const CopyBody body(call.request.body);
-  const bool from_snapshot = body.Text("work") == kSnapshotPack;
-  const bool restores = from_snapshot || body.Text("work") == kRestoreWork;
-  const auto* work = std::ranges::find(kWorks, restores ? "replace" : body.Text("work"));
-  if (work == std::end(kWorks))
-    return ErrorResponse(400,
-                         "the request's field \"work\" must be read, replace, put, move, copies, fetch, "
-                         "test, remove or restore");
-  TransferVolumeCommand command;
-  command.work = static_cast<VolumeWork>(work - std::begin(kWorks));
-  command.volumes = {name};
-  command.path = body.Text("path").empty() ? "." : body.Text("path");
-  command.pack = command.work != VolumeWork::kReplace ? body.Text("pack") : restores ? kDumpPack : "";
-  if (restores && body.Flag("accept_errors")) command.pack = kLenientDumpPack;
-  if (IsSnapshotOrder(command)) return ErrorResponse(400, "\"pack\" must be gzip, zstd or xz");
-  if (from_snapshot && !IsSnapshot(command.path))
-    return ErrorResponse(400, "\"path\" must name a backup of files in a restic repository");
-  if (from_snapshot) command.pack = AcceptsErrors(command) ? kLenientSnapshotPack : kSnapshotPack;
-  command.archive = body.Flag("archive");
-  command.replace = body.Flag("replace");
-  command.contents = body.Flag("contents");
-  command.backup = body.Text("backup");
-  if (ParseProvenance(body.Text("provenance"))) command.provenance = body.Text("provenance");
-  command.running = body.Flag("running") && command.work == VolumeWork::kRead;
+  auto ordered = TransferIn(body, name);
+  if (!ordered) return ErrorResponse(400, ordered.error().message);
+  TransferVolumeCommand command = *std::move(ordered);
+  const bool restores = IsDumpOrder(command) || RunsRestic(command);
   if (!IsLongName(name))
     return ErrorResponse(400, fmt::format("'{}' is not valid as the name of a volume", name));
   if (command.work == VolumeWork::kReceive) {
@@ -428,17 +482,8 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
   if (!CanBeAsked(view, command.box))
     return ErrorResponse(409, fmt::format("{} is on {}, which is {}: only that box has its data", name,
                                           NodeName(view, command.box), StateOf(view, command.box)));
-  if (const Member* box = restores ? FindMember(view, command.box) : nullptr;
-      box != nullptr && FormatOfVersion(box->meta->version) <= kFormatThird)
-    return ErrorResponse(
-        409, fmt::format("{} is on {}, which runs version {}: upgrade that box, or run the command there",
-                         name, box->meta->name, box->meta->version));
-  if (const Member* box = AcceptsErrors(command) ? FindMember(view, command.box) : nullptr;
-      box != nullptr && box->id != view.self &&
-      FormatOfVersion(box->meta->version) <= (from_snapshot ? kFormatFifth : kFormatFourth))
-    return ErrorResponse(
-        409, fmt::format("{} is on {}, whose version {} lacks --accept-errors: upgrade that box", name,
-                         box->meta->name, box->meta->version));
+  if (const std::string why = volume == nullptr ? "" : WhyNotRestored(view, *volume, command); !why.empty())
+    return ErrorResponse(409, why);
   if (command.work == VolumeWork::kMove) {
     if (const auto fits = CheckMove(view, body.Text("to"), command); !fits)
       return ErrorResponse(fits.error());
@@ -454,8 +499,11 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
 std::string TransferVolumeText(const TransferVolumeCommand& order) {
   json::array volumes;
   for (const std::string& volume : order.volumes) volumes.push_back(JsonText(volume));
-  const char* work = IsDumpOrder(order) ? kRestoreWork : kWorks[static_cast<std::size_t>(order.work)];
-  return json::serialize(json::object{{"work", IsSnapshotOrder(order) ? kSnapshotPack : work},
+  const char* work = kWorks[static_cast<std::size_t>(order.work)];
+  for (const NamedOrder& named : kNamedOrders) {
+    if (order.work == named.work && order.pack == named.pack) work = named.word;
+  }
+  return json::serialize(json::object{{"work", work},
                                       {"box", order.box ? JsonText(order.box.Hex()) : json::string()},
                                       {"to", order.to ? JsonText(order.to.Hex()) : json::string()},
                                       {"volumes", std::move(volumes)},
@@ -466,6 +514,7 @@ std::string TransferVolumeText(const TransferVolumeCommand& order) {
                                       {"provenance", JsonText(order.provenance)},
                                       {"print", JsonText(order.print)},
                                       {"replace", order.replace},
+                                      {"keep", order.pack == kKeepingPack},
                                       {"accept_errors", AcceptsErrors(order)},
                                       {"contents", order.contents},
                                       {"running", order.running}});

@@ -153,5 +153,19 @@ TEST(Volumes, AMoveGoesOnlyWhereTheServicesMayRun) {
               HasSubstr("which is dead: only that box has its data"));
 }
 
+TEST(Volumes, ARestoreOfOnePathReachesTheBoxAsSuchOrIsRefused) {
+  NodeView view = WithVolumes();
+  const auto ask = [&](const std::string& order) { return Ask(view, "POST", "/v1/volumes/far/copy", order); };
+  const std::string order = R"({"work":"restore-path","path":"/a/b/"})";
+  const std::string forwarded = TransferVolumeText(Allowed(ask(order)));
+  EXPECT_THAT(forwarded, HasSubstr(R"("work":"restore-path")"));
+  EXPECT_EQ(Allowed(ask(forwarded)).path, "a/b");
+  EXPECT_EQ(Allowed(ask(TransferVolumeText(Allowed(ask(R"({"work":"replace","keep":true})"))))).pack, "keep");
+  EXPECT_THAT(Refused(ask(R"({"work":"restore-path","path":"../a"})")), HasSubstr("not a path inside"));
+  EXPECT_THAT(Refused(ask(R"({"work":"put","pack":"restore-path"})")), HasSubstr("not a path inside"));
+  view.members[2].meta.Edit().version = "0.5.0";
+  EXPECT_THAT(Refused(ask(order)), HasSubstr("lacks --path"));
+}
+
 }  // namespace
 }  // namespace hs

@@ -18,6 +18,11 @@ inline std::optional<std::string_view> PathWithin(std::string_view folder, std::
   return path.starts_with('/') ? std::optional(path.substr(1)) : std::nullopt;
 }
 
+// Returns whether one of the path's names is "..".
+inline bool HasDotDot(std::string_view path) {
+  return path == ".." || path.starts_with("../") || path.ends_with("/..") || path.contains("/../");
+}
+
 inline std::string ParentPath(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   return slash == std::string::npos ? "" : path.substr(0, slash);

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "api/backup/dump_order.h"
-#include "api/backup/snapshot_order.h"
+#include "api/backup/file_restore_orders.h"
 #include "api/exec/exec_frames.h"
 #include "base/overloaded.h"
 #include "core/backup/database_dumps.h"
@@ -184,6 +184,9 @@ std::shared_ptr<ByteSink> BackupIo::TransferSnapshot(const TransferVolumeCommand
                                                      std::shared_ptr<ByteSink> out) {
   if (command.work == VolumeWork::kRead)
     return Snapshots().PassAtRest(command.volumes.front(), std::move(out));
+  if (IsPathOrder(command))
+    return Snapshots().Restore(RepositoryOf(plan), command.backup, draft, false, std::move(out),
+                               command.path);
   return Snapshots().Restore(RepositoryOf(plan), command.path, draft, AcceptsErrors(command), std::move(out));
 }
 

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <utility>
 
+#include "core/volumes/paths.h"
 #include "runtime/backup/record_files.h"
 #include "runtime/backup/side_work.h"
 #include "runtime/os/fd.h"
@@ -220,7 +221,7 @@ Result<void> OutsideBackups::PutInFolder(const fs::path& to, const fs::path& fil
 Result<void> OutsideBackups::Get(const std::string& copy, const fs::path& file,
                                  const std::stop_token& stop) const {
   const std::string name = copy.starts_with(kInside) ? place_ + "/" + TailOf(copy) : copy;
-  if (!name.starts_with(place_ + "/") || name.find("..") != std::string::npos)
+  if (!name.starts_with(place_ + "/") || HasDotDot(name))
     return BadInput(name + " is not a backup in " + place_);
   if (!IsStore()) return RunToEnd({.argv = {"/bin/cp", "--", name, file.string()}}, stop);
   const auto client = Client(stop);

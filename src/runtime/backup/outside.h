@@ -23,6 +23,8 @@ class OutsideBackups {
 
   // Full names: the place, and what follows it. By date.
   Result<std::vector<Backup>> List(const std::string& volume, const std::stop_token& stop) const;
+  // The same for the volume and its namesakes (core/backup/unused_backups.h).
+  Result<std::vector<Backup>> ListNamesakes(const std::string& volume, const std::stop_token& stop) const;
   // `name`: of the copy inside the cluster. Succeeds only after all bytes were read back and found equal.
   Result<void> Put(const std::string& name, const std::filesystem::path& file, const std::stop_token& stop,
                    const std::string& provenance) const;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "api/backup/namesake_order.h"
 #include "api/exec/exec_frames.h"
 #include "base/quote.h"
 #include "base/text.h"
@@ -21,6 +22,15 @@ std::string RowsText(const std::vector<Backup>& rows) {
     list.push_back(
         {{"name", row.name}, {"size", row.size}, {"at_ms", row.at_ms}, {"provenance", row.provenance}});
   return json::serialize(list);
+}
+
+BackupResult ListAsked(const BackupPlaces& places, const TransferVolumeCommand& command,
+                       const std::stop_token& stop) {
+  if (command.pack != kNamesakesPack) return places.List(BackupPlace::kOutside, stop);
+  if (UsesRestic(places.plan))
+    return places.restic ? places.restic->ListNamesakes(stop) : std::unexpected(places.restic.error());
+  return places.outside ? places.outside->ListNamesakes(places.plan.volume, stop)
+                        : std::unexpected(places.outside.error());
 }
 
 void Refuse(const std::shared_ptr<ByteSink>& out, const std::string& why) {
@@ -57,7 +67,7 @@ std::shared_ptr<ByteSink> ShowOutsideBackups(SideWork& beside, const BackupPlace
                   "or newer), or with restic"),
            listener;
   if (command.work == VolumeWork::kCopies) {
-    beside.Do([places](const std::stop_token& stop) { return places.List(BackupPlace::kOutside, stop); },
+    beside.Do([places, command](const std::stop_token& stop) { return ListAsked(places, command, stop); },
               [out](const Result<std::vector<Backup>>& rows) {
                 if (!rows) return Refuse(out, rows.error().message);
                 const std::string text = RowsText(*rows);

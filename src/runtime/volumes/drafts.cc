@@ -8,12 +8,53 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <optional>
+
+#include "core/volumes/kept_volumes.h"
 #include "runtime/os/files.h"
 #include "runtime/os/run.h"
 
 namespace hs {
+namespace {
 
 namespace fs = std::filesystem;
+
+// Counts the bytes on disk. Returns nothing if a part of the tree cannot be read.
+std::optional<std::uint64_t> AllocatedBytesOf(const fs::path& top) {
+  struct stat about {};
+  if (lstat(top.c_str(), &about) != 0) return std::nullopt;
+  auto blocks = static_cast<std::uint64_t>(about.st_blocks);
+  std::error_code error;
+  if (S_ISDIR(about.st_mode)) {
+    for (fs::recursive_directory_iterator it(top, error), end; !error && it != end; it.increment(error)) {
+      if (lstat(it->path().c_str(), &about) == 0) blocks += static_cast<std::uint64_t>(about.st_blocks);
+    }
+  }
+  return error ? std::nullopt : std::optional(blocks * S_BLKSIZE);
+}
+
+// A link counts as itself.
+Result<fs::file_type> TypeOfEntry(const fs::path& path) {
+  std::error_code error;
+  const fs::file_type type = fs::symlink_status(path, error).type();
+  if (type == fs::file_type::none) return SystemError(path, error.value());
+  return type;
+}
+
+Result<void> DeleteSiblingsOf(const fs::path& entry) {
+  for (const fs::path& other : PathsIn(entry.parent_path())) {
+    std::error_code error;
+    if (other != entry) fs::remove_all(other, error);
+    if (error) return SystemError(other, error.value());
+  }
+  return PathsIn(entry.parent_path()).size() == 1 ? Result<void>() : SystemError(entry.parent_path(), EIO);
+}
+
+}  // namespace
+
+fs::path PartOf(const fs::path& folder, const fs::path& part) {
+  return part.empty() ? folder : folder / part;
+}
 
 bool HasContent(const fs::path& volume) {
   std::error_code error;
@@ -35,7 +76,7 @@ Result<void> CheckExchangeable(const fs::path& volume) {
 
 Result<void> Exchange(const fs::path& draft, const fs::path& volume) {
   std::error_code error;
-  if (!fs::exists(volume, error)) {
+  if (!fs::exists(fs::symlink_status(volume, error))) {
     fs::rename(draft, volume, error);
   } else if (renameat2(AT_FDCWD, draft.c_str(), AT_FDCWD, volume.c_str(), RENAME_EXCHANGE) != 0) {
     const fs::path old = draft.string() + "-old";
@@ -61,7 +102,7 @@ Result<void> MakeDraft(const fs::path& draft, const fs::path& replaced) {
 }
 
 Result<void> ExchangeAndKeep(const fs::path& draft, const fs::path& volume, const fs::path& kept,
-                             const fs::path& spare) {
+                             const fs::path& spare, const fs::path& part) {
   if (mkdir(kept.parent_path().c_str(), 0700) == 0) {  // a box whose volumes were all mirrored lacks it
     if (auto synced = SyncFolder(kept.parent_path().parent_path()); !synced) return synced;
   }
@@ -70,15 +111,18 @@ Result<void> ExchangeAndKeep(const fs::path& draft, const fs::path& volume, cons
   if (!error) {
     struct stat fresh {
     }, there{};
-    stat(kept.c_str(), &fresh);
+    const fs::path swapped = PartOf(kept, part);
+    lstat(swapped.c_str(), &fresh);
     Result<void> done = SyncFolder(kept.parent_path());
-    if (done) done = Exchange(kept, volume);
-    if (!done && stat(kept.c_str(), &there) == 0 && there.st_ino == fresh.st_ino)
+    if (done) done = Exchange(swapped, PartOf(volume, part));
+    if (!done && lstat(swapped.c_str(), &there) == 0 && there.st_ino == fresh.st_ino)
       fs::rename(kept, draft, ignored);
     return done;
   }
   if (error == std::errc::cross_device_link) {
-    Result<void> copied = RunChecked({"cp", "--archive", "--no-target-directory", volume, spare});
+    fs::create_directories(PartOf(spare, part).parent_path(), ignored);
+    Result<void> copied =
+        RunChecked({"cp", "--archive", "--no-target-directory", PartOf(volume, part), PartOf(spare, part)});
     if (copied) copied = RunChecked({"sync", "--file-system", spare});
     if (copied) fs::rename(spare, kept, error);
     fs::remove_all(spare, ignored);
@@ -88,7 +132,40 @@ Result<void> ExchangeAndKeep(const fs::path& draft, const fs::path& volume, cons
   }
   if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", kept.string(), error.message()));
   const Result<void> synced = SyncFolder(kept.parent_path());
-  return synced ? Exchange(draft, volume) : synced;
+  return synced ? Exchange(PartOf(draft, part), PartOf(volume, part)) : synced;
+}
+
+// What cannot be measured is kept. If the space does not suffice then, the restore fails and changes nothing.
+bool CanKeep(const fs::path& content, const fs::path& volumes) {
+  std::error_code error;
+  const fs::path disk = fs::exists(volumes, error) ? volumes : volumes.parent_path();
+  const fs::space_info space = fs::space(disk, error);
+  struct stat from {};
+  struct stat to {};
+  if (error || lstat(content.c_str(), &from) != 0 || stat(disk.c_str(), &to) != 0) return true;
+  const std::uint64_t copy_bytes = from.st_dev == to.st_dev ? 0 : AllocatedBytesOf(content).value_or(0);
+  return HasRoomToKeep({space.capacity, space.available, copy_bytes});
+}
+
+Result<fs::path> NarrowDraft(const fs::path& draft, const fs::path& volume, const fs::path& path) {
+  fs::path walked, missing;
+  for (const fs::path& name : path) {
+    walked /= name;
+    const auto restored = TypeOfEntry(draft / walked), present = TypeOfEntry(volume / walked);
+    if (!restored || !present) return std::unexpected((restored ? present : restored).error());
+    if (*restored == fs::file_type::not_found)
+      return BadInput(
+          fmt::format("the backup has no {}. Give a path from the top of the volume", path.string()));
+    if (*present == fs::file_type::not_found && missing.empty()) missing = walked;
+    const bool in_backup = *restored != fs::file_type::directory;
+    if (walked != path && (in_backup || (missing.empty() && *present != fs::file_type::directory)))
+      return BadInput(
+          fmt::format("{0} is a symbolic link or a file in the {1}, so {2} cannot be restored. "
+                      "Give the real path, or restore {0} itself",
+                      walked.string(), in_backup ? "backup" : "volume", path.string()));
+    if (auto deleted = DeleteSiblingsOf(draft / walked); !deleted) return std::unexpected(deleted.error());
+  }
+  return missing.empty() ? path : missing;
 }
 
 }  // namespace hs

@@ -79,5 +79,38 @@ TEST_F(DraftsTest, AMountPointOrALinkIsNotExchanged) {
   EXPECT_FALSE(CheckExchangeable("/dev/shm"));
 }
 
+TEST_F(DraftsTest, OnePathIsExchangedAndKeptAlsoOnAnotherFileSystem) {
+  for (const char* disk : {"/var/tmp", "/dev/shm"}) {
+    const std::filesystem::path beside = FolderIn(disk), own = FolderIn("/var/tmp");
+    for (const char* folder : {"", "a", "a/b", "c"}) {
+      Fill(beside / "draft" / folder, "restored");
+      Fill(beside / "data" / folder, "present");
+    }
+    ASSERT_EQ(NarrowDraft(beside / "draft", beside / "data", "a/b").value_or(""), "a/b");
+    ASSERT_TRUE(ExchangeAndKeep(beside / "draft", beside / "data", own / "kept", own / "spare", "a/b"))
+        << disk;
+    EXPECT_EQ(WordIn(beside / "data/a/b"), "restored");
+    EXPECT_EQ(WordIn(own / "kept/a/b"), "present");
+    for (const char* folder : {"", "a", "c"}) {
+      EXPECT_EQ(WordIn(beside / "data" / folder), "present");
+      EXPECT_EQ(WordIn(own / "kept" / folder), "");
+    }
+  }
+}
+
+TEST_F(DraftsTest, APathLeadsThroughNoLink) {
+  const std::filesystem::path top = FolderIn("/var/tmp");
+  Fill(top / "outside", "private");
+  Fill(top / "outside/other", "private");
+  Fill(top / "plain/a", "plain");
+  Fill(top / "linked", "linked");
+  std::filesystem::create_directory_symlink(top / "outside", top / "linked/a");
+  EXPECT_FALSE(NarrowDraft(top / "plain", top / "linked", "a/rows"));
+  EXPECT_FALSE(NarrowDraft(top / "linked", top / "plain", "a/rows"));
+  EXPECT_EQ(NarrowDraft(top / "linked", top / "plain", "a").value_or(""), "a") << "the link itself";
+  EXPECT_EQ(NarrowDraft(top / "plain", top / "new", "a/rows").value_or(""), "a") << "with its missing folder";
+  EXPECT_EQ(WordIn(top / "outside/other"), "private");
+}
+
 }  // namespace
 }  // namespace hs

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "api/backup/dump_order.h"
-#include "api/backup/snapshot_order.h"
+#include "api/backup/file_restore_orders.h"
 #include "api/exec/exec_frames.h"
 #include "runtime/bundle/helper.h"
 #include "runtime/container/preloads.h"
@@ -114,6 +114,12 @@ class RemoteOut final : public ByteSink {
   ExecFrameReader reader_;
 };
 
+// What a restore has done with the content that it replaced.
+struct FormerContent {
+  std::string kept;         // the volume that has it
+  bool is_deleted = false;  // The disk lacks the space to keep it.
+};
+
 class RunningTransfer final : public TransferIo, public std::enable_shared_from_this<RunningTransfer> {
  public:
   RunningTransfer(std::shared_ptr<VolumeHandler::Impl> handler, TransferId id, TransferVolumeCommand command,
@@ -201,7 +207,10 @@ class RunningTransfer final : public TransferIo, public std::enable_shared_from_
   std::vector<std::string> WithVolumes(std::vector<std::string> words) const;
   void FillDraft();
   void SendAway();
-  void InstallDump();
+  void InstallBackup();
+  Result<void> InstallFiles(FormerContent& former, const fs::path& spare) const;
+  Result<void> Replace(const fs::path& fresh, const fs::path& part, FormerContent& former,
+                       const fs::path& spare) const;
   Result<void> InstallDraft() const;
 
   std::shared_ptr<VolumeHandler::Impl> handler_;
@@ -222,7 +231,7 @@ class RunningTransfer final : public TransferIo, public std::enable_shared_from_
 void RunningTransfer::Run(TransferStep step) {
   const std::string& name = command_.volumes.front();
   const fs::path volume = handler_->At(name);
-  if (IsSnapshotOrder(command_) && (step == TransferStep::kExport || step == TransferStep::kFillDraft))
+  if (RunsRestic(command_) && (step == TransferStep::kExport || step == TransferStep::kFillDraft))
     return Attend(
         handler_->effects.snapshot(command_, draft_, std::make_shared<ProgramOut>(EndOf(step), out_, 'o')));
   switch (step) {
@@ -250,7 +259,8 @@ void RunningTransfer::Run(TransferStep step) {
     case TransferStep::kInstall:
       if (command_.replace) preloading_ = handler_->effects.preloading_mount(name);
       // The handler keeps this object until the step is done, or its thread has ended.
-      return IsDumpOrder(command_) ? InstallDump() : OnDisk(step, [this] { return InstallDraft(); });
+      if (IsDumpOrder(command_) || RestoresFiles(command_)) return InstallBackup();
+      return OnDisk(step, [this] { return InstallDraft(); });
     case TransferStep::kDigest:
       print_ = std::make_shared<PrintOut>();
       return RunHelper(step, WithVolumes({"print", handler_->At("").string()}), print_);
@@ -335,26 +345,51 @@ Result<void> RunningTransfer::InstallDraft() const {
   return SyncFolder(handler_->At(""));
 }
 
-// A dump need not hold all files of the old volume, so that is kept.
-void RunningTransfer::InstallDump() {
+// Blocks on the disk. A dump need not hold all files of the old volume, so that volume is always kept.
+Result<void> RunningTransfer::Replace(const fs::path& fresh, const fs::path& part, FormerContent& former,
+                                      const fs::path& spare) const {
+  const std::string& name = command_.volumes.front();
+  const fs::path volume = handler_->At(name), replaced = PartOf(volume, part);
+  const fs::path volumes = handler_->effects.data_dir / "volumes";
+  std::error_code error;
+  const bool has_content =
+      part.empty() ? HasContent(volume) : fs::exists(fs::symlink_status(replaced, error));
+  former.is_deleted = has_content && !IsDumpOrder(command_) && !CanKeep(replaced, volumes);
+  if (!has_content || former.is_deleted) return Exchange(PartOf(fresh, part), replaced);
+  former.kept = KeptVolumeName(handler_->effects.data_dir, name);
+  return ExchangeAndKeep(fresh, volume, volumes / former.kept, spare, part);
+}
+
+// Blocks on the disk.
+Result<void> RunningTransfer::InstallFiles(FormerContent& former, const fs::path& spare) const {
+  const std::string& name = command_.volumes.front();
+  if (IsPathOrder(command_)) {
+    const Result<fs::path> part = NarrowDraft(draft_, handler_->At(name), command_.path);
+    return part ? Replace(draft_, *part, former, spare) : std::unexpected(part.error());
+  }
+  const Result<void> recorded = RecordImport(handler_->effects.data_dir, name, preloading_, draft_);
+  return recorded ? Replace(draft_, {}, former, spare) : recorded;
+}
+
+void RunningTransfer::InstallBackup() {
   const std::string name = command_.volumes.front();
-  const auto kept = std::make_shared<std::string>();
+  const auto former = std::make_shared<FormerContent>();
   handler_->OnDisk(
-      [name, kept, volume = handler_->At(name), fresh = draft_ / name, data_dir = handler_->effects.data_dir,
-       spare = handler_->NewDraft(".old")] {
-        if (!HasContent(volume)) return Exchange(fresh, volume);
-        *kept = KeptVolumeName(data_dir, name);
-        return ExchangeAndKeep(fresh, volume, data_dir / "volumes" / *kept, spare);
+      [this, name, former, spare = handler_->NewDraft(".old")] {
+        return IsDumpOrder(command_) ? Replace(draft_ / name, {}, *former, spare)
+                                     : InstallFiles(*former, spare);
       },
-      [weak = weak_from_this(), name, kept](const Result<void>& done) {
+      [weak = weak_from_this(), name, former](const Result<void>& done) {
         const auto self = weak.lock();
         if (!self) return;
-        if (done && !kept->empty()) {
-          self->handler_->effects.kept(name, *kept);
+        if (done && !former->kept.empty()) {
+          self->handler_->effects.kept(name, former->kept);
           self->Say(fmt::format(
               "the previous content is kept as a separate volume. To free its space: homeostat volume rm {}",
-              *kept));
+              former->kept));
         }
+        if (done && former->is_deleted)
+          self->Say("the previous content is deleted, because the box has too little disk space to keep it");
         self->EndOf(TransferStep::kInstall)(done ? "" : done.error().message);
       });
 }

@@ -14,7 +14,7 @@
 #include <thread>
 
 #include "api/backup/dump_order.h"
-#include "api/backup/snapshot_order.h"
+#include "api/backup/file_restore_orders.h"
 #include "api/find.h"
 #include "app/cli/backup/backup_now_verb.h"
 #include "app/cli/backup/backup_rm_verb.h"
@@ -29,7 +29,9 @@
 #include "core/backup/backup_lineage.h"
 #include "core/backup/backups.h"
 #include "core/backup/restic_place.h"
+#include "core/backup/unused_backups.h"
 #include "core/model/numbered.h"
+#include "core/volumes/kept_volumes.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -38,11 +40,6 @@ namespace {
 constexpr std::string_view kFolder = "backups/";
 constexpr Duration kRestartWait = 5min;
 constexpr Duration kRestartLook = 200ms;
-
-std::string VolumeIn(const std::string& name) {
-  const std::string folder = name.substr(0, name.rfind('/'));
-  return folder.substr(folder.rfind('/') + 1);
-}
 
 // A revision stores one plan for all numbers. Only the first number backs up a volume that all of them share.
 void AddPlansOfNumbers(CliContext& context, const std::string& set, json::value plan,
@@ -84,21 +81,11 @@ std::string OwnClusterMark(CliContext& context) {
   return ClusterMark(Word(ParseBody(context.Get("/v1/status")), "cluster"));
 }
 
-// The box that has the volume asks the place.
 std::vector<DataRow> RowsOutside(CliContext& context, const std::string& volume) {
-  std::string text;
-  TransferVolume(context,
-                 {.volume = volume, .order = R"({"work":"copies"})", .take = [&text](std::string_view bytes) {
-                    text += bytes;
-                    return true;
-                  }});
   std::vector<DataRow> rows;
-  const json::value list = ParseBody(text);
-  for (const auto& row : list.as_array())
-    rows.push_back({.name = Word(row, "name"),
-                    .size = row.at("size").to_number<std::uint64_t>(),
-                    .put_ms = row.at("at_ms").to_number<std::int64_t>(),
-                    .provenance = Word(row, "provenance")});
+  for (const Backup& backup : ListBackupsOutside(context, volume, "copies"))
+    rows.push_back(
+        {.name = backup.name, .size = backup.size, .put_ms = backup.at_ms, .provenance = backup.provenance});
   return rows;
 }
 
@@ -150,18 +137,18 @@ void PrintCopies(CliContext& context, const std::string& volume) {
   const auto copies = CopiesOf(context, volume);
   auto volumes = VolumeRows(context, volume);
   const auto restored = [&](const auto& copy) {
-    return RestoreTimeIn(volumes[VolumeIn(copy.name)], copy.name);
+    return RestoreTimeIn(volumes[VolumeOfBackup(copy.name)], copy.name);
   };
   if (context.options.json) {
     json::array rows;
     for (const DataRow& copy : copies) {
-      rows.push_back({{"volume", VolumeIn(copy.name)},
+      rows.push_back({{"volume", VolumeOfBackup(copy.name)},
                       {"at_ms", copy.put_ms},
                       {"size", copy.size},
                       {"copies", copy.copies},
                       {"name", copy.name}});
       AddProvenanceJson(copy.provenance, own, rows.back().as_object());
-      if (const auto* test = volumes[VolumeIn(copy.name)].if_contains("last_test"))
+      if (const auto* test = volumes[VolumeOfBackup(copy.name)].if_contains("last_test"))
         rows.back().as_object()["last_test"] = *test;
       if (const auto at_ms = restored(copy)) rows.back().as_object()["restored_ms"] = *at_ms;
     }
@@ -169,7 +156,7 @@ void PrintCopies(CliContext& context, const std::string& volume) {
   }
   std::vector<std::vector<std::string>> rows;
   for (const DataRow& copy : copies)
-    rows.push_back({VolumeIn(copy.name), WhenText(copy.put_ms), BytesText(copy.size),
+    rows.push_back({VolumeOfBackup(copy.name), WhenText(copy.put_ms), BytesText(copy.size),
                     ProvenanceWords(copy.provenance, own), RestoreTimeText(restored(copy)), copy.name});
   PrintLine(FormatTable({"VOLUME", "MADE", "SIZE", "ORIGIN", "RESTORED", "NAME"}, rows));
   for (const auto& [name, row] : volumes) PrintLastTest(name, row);
@@ -200,7 +187,8 @@ bool IsServing(CliContext& context, const std::string& service) {
 
 struct RestoreWish {
   std::string volume;
-  std::string name;  // empty: the newest
+  std::string name;                 // empty: the newest
+  std::optional<std::string> path;  // inside the volume; nothing: the whole volume
   bool yes = false;
   bool accept_errors = false;
 };
@@ -243,7 +231,7 @@ std::string NameToRestore(CliContext& context, const std::string& volume) {
 
 // Adds the backup and its record to the order of a restore. A backup of another volume counts as an import.
 json::object WithSource(CliContext& context, const RestoreWish& wish, json::object order) {
-  if (VolumeIn(wish.name) != wish.volume) return order;
+  if (VolumeOfBackup(wish.name) != wish.volume) return order;
   order["backup"] = wish.name;
   std::vector<DataRow> rows;
   if (wish.name.starts_with(kFolder)) {
@@ -259,6 +247,10 @@ json::object WithSource(CliContext& context, const RestoreWish& wish, json::obje
 }
 
 void RestoreDump(CliContext& context, const RestoreWish& wish, const std::string& file) {
+  if (wish.path)
+    throw CliError(fmt::format(
+        "{} is a dump, and --path is only for backups of files: omit it to restore the whole dump",
+        wish.name));
   const auto reader = ReaderOf(context, wish.volume);
   if (!reader)
     throw CliError(
@@ -299,6 +291,22 @@ void RestoreSnapshot(CliContext& context, const RestoreWish& wish) {
                  {.volume = wish.volume, .order = json::serialize(WithSource(context, wish, order))});
 }
 
+void RestorePath(CliContext& context, const RestoreWish& wish, const std::string& file) {
+  if (!wish.yes)
+    AskToGoOn(
+        fmt::format("this stops the services that use the volume {}, and replaces {} with its version in {}",
+                    wish.volume, *wish.path, wish.name));
+  Fd archive;
+  if (!IsSnapshot(wish.name)) {
+    Fetch(context, wish, file);
+    archive = Fd(open(file.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!archive) throw CliError(fmt::format("{}: {}", file, strerror(errno)));
+  }
+  const json::object order{{"work", kPathPack}, {"path", *wish.path}, {"backup", wish.name}};
+  TransferVolume(context, {.volume = wish.volume, .order = json::serialize(order), .archive = archive.get()});
+  PrintLine(fmt::format("{}:{} was restored from the backup {}", wish.volume, *wish.path, wish.name));
+}
+
 // Messages name a backup by its file alone, or as backups/VOLUME/FILE also when only restic has it.
 // A snapshot must be found before the services stop for it.
 std::string ListedName(CliContext& context, const RestoreWish& wish) {
@@ -307,7 +315,7 @@ std::string ListedName(CliContext& context, const RestoreWish& wish) {
     return Word(each.second, "volume") == wish.volume &&
            Word(each.second, "outside").starts_with(kResticPrefix);
   };
-  if (!bare && (VolumeIn(wish.name) != wish.volume ||
+  if (!bare && (VolumeOfBackup(wish.name) != wish.volume ||
                 (!IsSnapshot(wish.name) && std::ranges::none_of(PlansOf(context), has_repository))))
     return wish.name;
   const bool any_place = bare || wish.name.starts_with(kFolder);
@@ -321,8 +329,13 @@ std::string ListedName(CliContext& context, const RestoreWish& wish) {
 }
 
 void Restore(CliContext& context, RestoreWish wish) {
+  if (wish.path) {
+    auto path = PathToRestore(*wish.path);
+    if (!path) throw CliError(path.error().message);
+    wish.path = *std::move(path);
+  }
   wish.name = wish.name.empty() ? NameToRestore(context, wish.volume) : ListedName(context, wish);
-  if (const std::string owner = VolumeIn(wish.name); owner != wish.volume && wish.name.contains('/'))
+  if (const std::string owner = VolumeOfBackup(wish.name); owner != wish.volume && wish.name.contains('/'))
     PrintError(fmt::format("homeostat: warning: {} is a backup of the volume {}, not of {}\n", wish.name,
                            owner, wish.volume));
   const ScratchDir scratch("/var/tmp");
@@ -331,11 +344,14 @@ void Restore(CliContext& context, RestoreWish wish) {
   if (wish.accept_errors && !IsSnapshot(wish.name))
     throw CliError(fmt::format(
         "{} is an archive of files, and --accept-errors is only for dumps and restic: omit it", wish.name));
+  if (wish.path && wish.accept_errors)
+    throw CliError("--accept-errors applies only to a whole volume: omit it, or omit --path");
+  if (wish.path) return RestorePath(context, wish, file);
   if (IsSnapshot(wish.name)) {
     RestoreSnapshot(context, wish);
   } else {
     Fetch(context, wish, file);
-    ImportVolume(context, wish.volume, file, wish.yes, WithSource(context, wish, {}));
+    ImportVolume(context, wish.volume, file, wish.yes, WithSource(context, wish, {{"keep", true}}));
   }
   PrintLine(fmt::format("{} was restored from the backup {}", wish.volume, wish.name));
 }
@@ -361,6 +377,9 @@ void AddBackupVerb(CLI::App& app, CliContext& context) {
   auto* restore = backup->add_subcommand("restore", "Restore a backup into its volume");
   restore->add_option("VOLUME", wish->volume, "the volume's name, from 'backup ls'")->required();
   restore->add_option("NAME", wish->name, "the backup to restore (default: the newest good one)");
+  restore->add_option_function<std::string>(
+      "--path", [wish](const std::string& path) { wish->path = path; },
+      "restore only this file or folder of the volume, and leave the rest unchanged");
   restore->add_flag("-y,--yes", wish->yes, "do not ask");
   restore->add_flag("--accept-errors", wish->accept_errors,
                     "restore as much of a dump or a restic backup as possible, and list the errors");

@@ -8,6 +8,7 @@
 #include "app/cli/stacks/stack_verbs.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
+#include "app/cli/volumes/new_volumes.h"
 #include "base/encoding.h"
 
 namespace hs {
@@ -39,12 +40,15 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   // A node of version 0.2 takes no query, and asks for no confirmation.
   const bool confirms = !stack.query.empty() && (flags.yes || !stack.mount_changes.empty());
   if (flags.force) stack.query += "&force=1";
+  const std::vector<NewVolume> new_volumes =
+      flags.no_wait ? std::vector<NewVolume>() : NewVolumesWithBackups(context, stack.project.file.stack);
   const std::string answer = context.Call(
       "PUT", "/v1/stacks/" + PercentEncoded(stack.name) + stack.query + (confirms ? "&confirm=1" : ""),
       stack.body);
   AwaitStack(context, {stack.name, stack.only}, answer,
              flags.no_wait ? std::nullopt : std::optional(*timeout));
   if (!flags.no_wait && context.exit_code == 0) TellOfFolders(context, stack.folders);
+  WarnOfUnusedBackups(context, new_volumes);
 }
 
 }  // namespace

@@ -190,4 +190,22 @@ void TransferVolume(CliContext& context, const VolumeTalk& talk) {
   throw error;
 }
 
+std::vector<Backup> ListBackupsOutside(CliContext& context, const std::string& volume, const char* work) {
+  std::string text;
+  TransferVolume(context, {.volume = volume,
+                           .order = json::serialize(json::object{{"work", work}}),
+                           .take = [&text](std::string_view bytes) {
+                             text += bytes;
+                             return true;
+                           }});
+  std::vector<Backup> backups;
+  const json::value rows = ParseBody(text);
+  for (const auto& row : rows.as_array())
+    backups.push_back({.name = Word(row, "name"),
+                       .size = row.at("size").to_number<std::uint64_t>(),
+                       .at_ms = row.at("at_ms").to_number<std::int64_t>(),
+                       .provenance = Word(row, "provenance")});
+  return backups;
+}
+
 }  // namespace hs

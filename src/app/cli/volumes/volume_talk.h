@@ -4,8 +4,10 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "app/cli/context.h"
+#include "core/backup/backups.h"
 
 namespace hs {
 
@@ -21,6 +23,9 @@ struct VolumeTalk {
 
 // Throws CliError with the reason when it was not done. SIGINT and SIGTERM end it, and nothing has changed then.
 void TransferVolume(CliContext& context, const VolumeTalk& talk);
+
+// Asks the volume's box to list its off-site destination. `work` is "copies" or kNamesakesPack. Throws CliError.
+std::vector<Backup> ListBackupsOutside(CliContext& context, const std::string& volume, const char* work);
 
 // All of it, whatever the descriptor is. False: nobody reads it, or there is no room.
 bool WriteOut(int fd, std::string_view bytes);

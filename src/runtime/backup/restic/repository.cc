@@ -82,6 +82,16 @@ Result<void> MoveRestored(const fs::path& scratch, const Backup& backup, const f
   return SyncFolder(to.parent_path());
 }
 
+// Escapes the characters that restic's --include would read as wildcards.
+std::string LiteralPattern(const std::string& path) {
+  std::string pattern;
+  for (const char c : path) {
+    if (std::string_view("\\*?[]").contains(c)) pattern += '\\';
+    pattern += c;
+  }
+  return pattern;
+}
+
 bool HasOwnReceipt(const SnapshotBackup& each) { return each.own && !each.receipt_id.empty(); }
 
 }  // namespace
@@ -157,7 +167,7 @@ Result<std::vector<Backup>> ResticRepository::List(const std::stop_token& stop) 
 }
 
 Result<void> ResticRepository::Get(const std::string& name, const fs::path& to, const std::stop_token& stop,
-                                   std::vector<std::string>* lost) const {
+                                   std::vector<std::string>* lost, const std::string& only) const {
   const std::string volume = fs::path(name).parent_path().filename();
   const auto unknown = BadInput(name + " is not a backup in " + settings_.place);
   if (!name.starts_with(BackupFolder(volume)) && !name.starts_with(settings_.place + "/" + volume + "/"))
@@ -168,20 +178,22 @@ Result<void> ResticRepository::Get(const std::string& name, const fs::path& to, 
   if (found == nullptr) return unknown;
   std::error_code ignored;
   fs::create_directories(to.parent_path(), ignored);
-  if (auto room = CheckRoomForRestore(to.parent_path(), found->backup.size); !room) return room;
+  if (auto room = CheckRoomForRestore(to.parent_path(), only.empty() ? found->backup.size : 0); !room)
+    return room;
   std::string scratch = to.string() + "-XXXXXX";
   if (mkdtemp(scratch.data()) == nullptr) return SystemError(scratch);
-  const ResticEnd end = settings_.program.Call(
-      {.words = {"restore", "--no-lock", "--quiet", "--target", fs::path(scratch).filename(), found->id},
-       .timeout = 0s,
-       .folder = scratch,
-       .stall_max = lost == nullptr ? kResticStallMax : kSalvageStallMax},
-      stop);
+  ResticCall call{
+      .words = {"restore", "--no-lock", "--quiet", "--target", fs::path(scratch).filename(), found->id},
+      .timeout = 0s,
+      .folder = scratch,
+      .stall_max = lost == nullptr ? kResticStallMax : kSalvageStallMax};
+  if (!only.empty()) call.words.push_back("--include=" + LiteralPattern("/" + volume + "/" + only));
+  const ResticEnd end = settings_.program.Call(call, stop);
   Result<void> done = end.ok() ? Result<void>() : end.Failure();
-  if (!done && IsSnapshot(name) && RestoreErrorsIn(end.errors) && !ReportsNoSpace(end.errors))
+  if (!done && only.empty() && IsSnapshot(name) && RestoreErrorsIn(end.errors) && !ReportsNoSpace(end.errors))
     done = SalvageFiles(end, scratch, lost, stop);
   if (done && IsSnapshot(name)) RestoreHoles(scratch, stop);
-  if (done) done = MoveRestored(scratch, found->backup, to);
+  if (done && (only.empty() || !PathsIn(scratch).empty())) done = MoveRestored(scratch, found->backup, to);
   fs::remove_all(scratch, ignored);
   return done;
 }

@@ -43,8 +43,11 @@ class ResticRepository {
   Result<std::vector<Backup>> List(const std::stop_token& stop) const;
   // `to` becomes the dump, or the folder with the files, in one step and durably. With `lost`, files that cannot
   // be read are no error: they are left out, and listed there.
+  // `only` selects one path inside the volume. If the backup lacks that path, `to` stays as it is.
   Result<void> Get(const std::string& name, const std::filesystem::path& to, const std::stop_token& stop,
-                   std::vector<std::string>* lost = nullptr) const;
+                   std::vector<std::string>* lost = nullptr, const std::string& only = {}) const;
+  // As List, for the volume and its namesakes (core/backup/unused_backups.h).
+  Result<std::vector<Backup>> ListNamesakes(const std::stop_token& stop) const;
 
   // Begins a backup: creates the repository if needed, and stores a first draft of the folder.
   Result<DraftSnapshot> FirstPass(const std::filesystem::path& folder, const std::stop_token& stop) const;

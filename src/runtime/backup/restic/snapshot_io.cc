@@ -138,11 +138,12 @@ std::shared_ptr<ByteSink> SnapshotIo::PassAtRest(const std::string& volume, std:
 
 std::shared_ptr<ByteSink> SnapshotIo::Restore(const Result<ResticRepository>& repository,
                                               const std::string& name, const std::filesystem::path& folder,
-                                              bool accept_errors, std::shared_ptr<ByteSink> out) {
+                                              bool accept_errors, std::shared_ptr<ByteSink> out,
+                                              const std::string& only) {
   const auto lost = accept_errors ? std::make_shared<std::vector<std::string>>() : nullptr;
-  const auto restore = [repository, name, folder, lost](const std::stop_token& stop) {
-    Result<void> done =
-        repository ? repository->Get(name, folder, stop, lost.get()) : std::unexpected(repository.error());
+  const auto restore = [repository, name, folder, lost, only](const std::stop_token& stop) {
+    Result<void> done = repository ? repository->Get(name, folder, stop, lost.get(), only)
+                                   : std::unexpected(repository.error());
     if (!done) done.error().message = RevealQuotes(done.error().message);
     return done;
   };

@@ -36,7 +36,7 @@ class SnapshotIo {
   std::shared_ptr<ByteSink> PassAtRest(const std::string& volume, std::shared_ptr<ByteSink> out);
   std::shared_ptr<ByteSink> Restore(const Result<ResticRepository>& repository, const std::string& name,
                                     const std::filesystem::path& folder, bool accept_errors,
-                                    std::shared_ptr<ByteSink> out);
+                                    std::shared_ptr<ByteSink> out, const std::string& only = {});
 
  private:
   void Conclude(const SnapshotOrder& order, const std::string& error);
