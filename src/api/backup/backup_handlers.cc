@@ -8,6 +8,7 @@
 #include "api/json.h"
 #include "core/backup/backups.h"
 #include "core/intent/keys.h"
+#include "core/volumes/paths.h"
 
 namespace hs {
 namespace {
@@ -24,7 +25,7 @@ bool IsBackupOf(const std::string& backup, const std::string& volume) {
   const bool plain = std::ranges::none_of(backup, [](char c) { return static_cast<unsigned char>(c) < ' '; });
   const bool placed = backup.starts_with(BackupFolder(volume)) || backup.starts_with("s3://") ||
                       backup.starts_with(kResticPrefix) || backup.starts_with('/');
-  return plain && placed && BackupTime(backup) != 0 && backup.find("..") == std::string::npos &&
+  return plain && placed && BackupTime(backup) != 0 && !HasDotDot(backup) &&
          backup.ends_with(fmt::format("/{}/{}", volume, BackupFileName(backup)));
 }
 

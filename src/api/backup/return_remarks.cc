@@ -51,8 +51,11 @@ void AddReturnRemarks(const NodeView& view, const Documents& documents, const Gr
       case ReturnWay::kNoBack:
         remarks.push_back(stays + WhyNoReturn(outlook));
         break;
-      case ReturnWay::kNoPlan:
       case ReturnWay::kFolderChanged:
+        remarks.push_back(
+            fmt::format("{}{}: add x-copies to the mount of {}", stays, WhyNoReturn(outlook), at));
+        break;
+      case ReturnWay::kNoPlan:
         remarks.push_back(fmt::format("{}{}: mount a volume with x-copies, or a tmpfs, at {}", stays,
                                       WhyNoReturn(outlook), at));
         break;
@@ -60,7 +63,7 @@ void AddReturnRemarks(const NodeView& view, const Documents& documents, const Gr
       case ReturnWay::kFolderUnknown:
         remarks.push_back(
             fmt::format("{}is restored only if no service has changed the folder {}, which has no x-copies: "
-                        "add :ro to {}",
+                        "add :ro to {}, or give that mount x-copies",
                         lost, outlook.volume, at));
     }
   }

@@ -10,6 +10,7 @@
 #include "core/model/migration.h"
 #include "core/model/ports.h"
 #include "wire/compose/connect.h"
+#include "wire/compose/folders.h"
 #include "wire/compose/load.h"
 #include "wire/compose/names.h"
 #include "wire/compose/outside_inputs.h"
@@ -269,8 +270,11 @@ class ProjectReader {
   // Of several services with the volume, the first one that writes it makes the copies; one that is not started again only
   // where there is no other. A global service has a volume of that name on each box, which are no copies of one another.
   void PlanBackups(std::vector<Draft>& drafts) {
+    std::vector<compose::VolumeDeclaration> volumes = compose::FolderVolumesWithCopies(drafts);
     for (const auto& [key, volume] : project_.volumes) {
-      if (!volume.copies) continue;
+      if (volume.copies) volumes.push_back(volume);
+    }
+    for (const compose::VolumeDeclaration& volume : volumes) {
       const auto writes = [&](const Draft& draft) {
         return !draft.spec.global && RunsAllTheTime(draft.spec, drafts) &&
                std::ranges::any_of(draft.spec.mounts, [&](const Mount& mount) {

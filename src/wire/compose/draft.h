@@ -68,6 +68,7 @@ struct Folder {
   Spot spot;
   bool file = false;
   bool data = false;  // a file that services write, unless they mount it read-only
+  std::optional<BackupPlan> copies = {};
 };
 
 struct Draft {

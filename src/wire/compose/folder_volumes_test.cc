@@ -49,5 +49,42 @@ TEST(FolderVolumesTest, OwnVolumesOfOneNameAreRefused) {
   EXPECT_TRUE(TestProject().Why(ImageService("volumes: [/a.b, /a/b]")).contains("/a.b and /a/b would share"));
 }
 
+std::string FolderWithCopies(const std::string& service, const std::string& every,
+                             const std::string& more = "") {
+  return "  " + service + ": {image: x, volumes: [{type: bind, source: ./media, target: /m, " + more +
+         "x-copies: {every: " + every + "}}]}\n";
+}
+
+TEST(FolderVolumesTest, OneWriterBacksUpAFolderWithCopies) {
+  const TestProject project(TestFiles{{"media/a", ""}});
+  const ComposeFile file =
+      project.Read({"services:\n" + FolderWithCopies("a", "1h") + FolderWithCopies("b", "1h")});
+  EXPECT_EQ(ServiceOf(file, "a").copies, (std::vector<BackupPlan>{{.volume = "shop.media", .every = 1h}}));
+  EXPECT_TRUE(ServiceOf(file, "b").copies.empty());
+  EXPECT_TRUE(file.warnings.empty());
+  EXPECT_TRUE(project.Why("services:\n" + FolderWithCopies("a", "1h") + FolderWithCopies("b", "2h"))
+                  .contains("other x-copies"));
+}
+
+TEST(FolderVolumesTest, CopiesOfAnyOtherMountGiveAWarning) {
+  for (const std::string mount : {"type: bind, source: ./media, read_only: true", "type: bind, source: /srv",
+                                  "type: volume, source: data", "type: tmpfs"}) {
+    const ComposeFile file =
+        TestProject(TestFiles{{"media/a", ""}})
+            .Read({ImageService("volumes: [{" + mount + ", target: /m, x-copies: {every: 1h}}]") +
+                   "volumes: {data: }"});
+    EXPECT_TRUE(ServiceOf(file, "a").copies.empty()) << mount;
+    EXPECT_TRUE(file.warnings.size() == 1 && file.warnings[0].contains("x-copies")) << mount;
+  }
+}
+
+TEST(FolderVolumesTest, AKeptVolumeIsNoFolder) {
+  TestProject project(TestFiles{{"media/a", ""}});
+  project.options.volumes = [](const std::string&) {
+    return KnownVolumes{{"shop.media", "shop.media.kept-20270102-030405"}};
+  };
+  EXPECT_EQ(ServiceOf(project.Read({ImageService("volumes: ['./media:/m']")}), "a").mounts.size(), 1U);
+}
+
 }  // namespace
 }  // namespace hs::compose

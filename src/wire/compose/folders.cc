@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "core/volumes/kept_volumes.h"
 #include "core/volumes/paths.h"
 #include "wire/compose/folder_volumes.h"
 
@@ -51,6 +52,8 @@ class Folders {
       known.stored.erase(declared.source);
       known.in_use.erase(declared.source);
     }
+    // shop.media.kept-TIME is not the folder media/kept-TIME.
+    std::erase_if(known.stored, IsKeptVolume);
     return known;
   }
 
@@ -199,5 +202,27 @@ class Folders {
 }  // namespace
 
 void SettleFolders(std::span<Draft> drafts) { Folders(drafts).Settle(); }
+
+std::vector<VolumeDeclaration> FolderVolumesWithCopies(std::span<const Draft> drafts) {
+  std::vector<VolumeDeclaration> volumes;
+  for (const Draft& draft : drafts) {
+    for (const Folder& folder : draft.folders) {
+      if (!folder.copies) continue;
+      const Mount& mount = draft.spec.mounts[folder.mount];
+      const auto known = std::ranges::find(volumes, mount.source, &VolumeDeclaration::source);
+      if (mount.kind != MountKind::kVolume) {
+        draft.reader.Warn(folder.spot, "has x-copies, but is not backed up: it is mounted read-only");
+      } else if (known == volumes.end()) {
+        volumes.push_back({.source = mount.source, .copies = folder.copies, .spot = folder.spot});
+      } else if (known->copies != folder.copies) {
+        draft.reader.Problem(folder.spot,
+                             fmt::format("has other x-copies than another mount of the same volume, {}: keep "
+                                         "x-copies on only one of the mounts",
+                                         mount.source));
+      }
+    }
+  }
+  return volumes;
+}
 
 }  // namespace hs::compose

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <span>
+#include <vector>
 
 #include "wire/compose/draft.h"
 
@@ -13,5 +14,8 @@ namespace hs::compose {
 
 // Decides for all services at once, since one may write what another reads.
 void SettleFolders(std::span<Draft> drafts);
+
+// Returns the volumes of the folders whose mounts have `x-copies`, each once. Call it after SettleFolders.
+std::vector<VolumeDeclaration> FolderVolumesWithCopies(std::span<const Draft> drafts);
 
 }  // namespace hs::compose

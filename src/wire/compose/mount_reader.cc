@@ -12,6 +12,7 @@
 #include "core/volumes/paths.h"
 #include "core/volumes/shared_mounts.h"
 #include "wire/compose/draft.h"
+#include "wire/compose/project_reader.h"
 #include "wire/compose/stored_reader.h"
 #include "wire/names.h"
 
@@ -267,6 +268,7 @@ class MountReader {
   void Long(const Spot& spot) {
     Mount mount;
     std::string type, source;
+    std::optional<Spot> copies;
     const auto nothing = [](const Spot&) {};
     const auto text = [&](std::string& out) {
       return [this, &out](const Spot& at) { Set(reader_.NonEmpty(at), out); };
@@ -304,8 +306,24 @@ class MountReader {
         {"volume", [&](const Spot& at) { reader_.Keys(at, volume); }},
         {"tmpfs", [&](const Spot& at) { reader_.Keys(at, memory); }},
         {"x-stored", [&](const Spot& at) { ReadStoredMount(reader_, at, mount); }},
+        {"x-copies", [&](const Spot& at) { copies = at; }},
     };
     reader_.Keys(spot, handlers);
+    std::optional<BackupPlan> plan;
+    if (copies && !source.starts_with('/') && (type == "bind" || type.empty()))
+      plan = ReadCopies(reader_, *copies);
+    const std::size_t folders = draft_.folders.size();
+    AddLong(spot, type, source, std::move(mount));
+    if (draft_.folders.size() > folders) {
+      draft_.folders.back().copies = std::move(plan);
+    } else if (copies) {
+      reader_.Warn(*copies,
+                   "has no effect here: a mount can have it only for a folder of the project, such as "
+                   "./media. For a named volume, it belongs under volumes.NAME");
+    }
+  }
+
+  void AddLong(const Spot& spot, const std::string& type, const std::string& source, Mount mount) {
     if (mount.target.empty()) return reader_.Problem(spot, "needs `target`, the path in the container");
     if (!FinishStoredMount(reader_, spot, type, mount)) return;
     if (type == "x-stored") {

@@ -8,6 +8,9 @@
 namespace hs::compose {
 namespace {
 
+constexpr std::string_view kKeysOfCopies = "every keep to keys return_after test dump stop by back";
+constexpr std::string_view kKeysOfKeep = "hourly daily weekly monthly yearly";
+
 constexpr OwnKeys kOwnKeyTable[] = {
     {"services.NAME", "x-health x-http x-move x-priority x-process x-scale x-singleton",
      Misspelling::kRefused},
@@ -15,10 +18,12 @@ constexpr OwnKeys kOwnKeyTable[] = {
     {"services.NAME", "x-bus x-first-slot x-outliers x-stored x-survive"},
     {"", "x-survive"},
     {"services.NAME.ports[]", "x-proxy-protocol", Misspelling::kRefusedInContainers},
-    {"services.NAME.volumes[]", "x-stored"},
     {"volumes.NAME", "x-copies", Misspelling::kRefused},
-    {"volumes.NAME.x-copies", "every keep to keys return_after test dump stop by back"},
-    {"volumes.NAME.x-copies.keep", "hourly daily weekly monthly yearly"},
+    {"volumes.NAME.x-copies", kKeysOfCopies},
+    {"volumes.NAME.x-copies.keep", kKeysOfKeep},
+    {"services.NAME.volumes[]", "x-copies x-stored"},
+    {"services.NAME.volumes[].x-copies", kKeysOfCopies},
+    {"services.NAME.volumes[].x-copies.keep", kKeysOfKeep},
     {"services.NAME.x-bus", "events"},
     {"services.NAME.x-cron", "schedule time_zone overlap timeout"},
     {"services.NAME.x-health", "http tcp interval timeout start_period retries"},

@@ -160,6 +160,8 @@ void ApplyDump(Reader& reader, const Spot& spot, BackupPlan& copies) {
   copies.back = std::move(commands->back);
 }
 
+}  // namespace
+
 BackupPlan ReadCopies(Reader& reader, const Spot& spot) {
   BackupPlan copies;
   const Reader::Handler handlers[] = {
@@ -213,8 +215,6 @@ BackupPlan ReadCopies(Reader& reader, const Spot& spot) {
                              : "has `keys`, but no S3 destination (to: s3://...) that uses them");
   return copies;
 }
-
-}  // namespace
 
 void ReadVolumes(Reader& reader, const Spot& spot, Project& project) {
   ForEach(reader, spot, [&](const std::string& key, const Spot& entry) {

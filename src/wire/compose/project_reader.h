@@ -11,4 +11,7 @@ void ReadNetworks(Reader& reader, const Spot& spot, Project& project);
 void ReadFiles(Reader& reader, const Spot& spot, const std::string& stack,
                std::map<std::string, FileDeclaration>& files);
 
+// Reads `x-copies` of a volume or of a mounted folder. The plan has no volume yet.
+BackupPlan ReadCopies(Reader& reader, const Spot& spot);
+
 }  // namespace hs::compose
