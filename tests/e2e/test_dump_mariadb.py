@@ -2,7 +2,8 @@
 
 import unittest
 
-from database_story import CHANGE, FILL, PASSWORD, READ, USERS, Objects, Story, script, with_real_server
+from cluster import CommandFailed
+from database_story import CHANGE, FILL, PASSWORD, READ, SLOW, USERS, Objects, Story, script, with_real_server
 
 
 @with_real_server
@@ -23,6 +24,21 @@ class Mariadb(Story, Objects, unittest.TestCase):
         rows = self.begin()
         self.salvage("ERROR 1146", self.damaged_backup(b"USE `shop`;", b"USE `shop`; DELETE FROM nothing;"))
         self.assertEqual(self.answer(self.READ), rows)
+
+    def test_a_new_cluster_with_another_password_fails_the_deploy(self) -> None:
+        rows = self.begin()
+        self.backup_verb(0, "now")
+        self.cluster.close()
+        file = self.folder / "compose.yaml"
+        right = file.read_text()
+        file.write_text(right.replace(PASSWORD, "another-one"))
+        self.start(1, f"{self.NET}.32")
+        with self.assertRaises(CommandFailed) as failed:
+            self.cluster.cli("deploy", "-f", str(file), timeout=2 * SLOW)
+        self.assertIn("the password that root had", failed.exception.stderr)
+        file.write_text(right)
+        self.cluster.cli("deploy", "-f", str(file), timeout=2 * SLOW)
+        self.assertEqual(self.ask(self.READ), rows)
 
 
 @with_real_server

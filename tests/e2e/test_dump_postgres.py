@@ -1,9 +1,13 @@
 """`dump:` with PostgreSQL: see database_story.py."""
 
 import pathlib
+import re
 import unittest
 
-from database_story import CHANGE, FILL, READ, Objects, Server, Story, script, with_real_server
+from cluster import CommandFailed
+from database_story import CHANGE, FILL, READ, SLOW, Objects, Server, Story, conda, script, with_real_server
+
+PATH = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 class PostgresServer(Server):
@@ -43,6 +47,27 @@ class Postgres(PostgresServer, Story, Objects, unittest.TestCase):
         self.assertEqual(self.answer(("select count(*) from users",)), "701\n")
         pathlib.Path(damaged).write_text("no\ndump\n")
         self.backup_verb(1, "restore", damaged, "--yes", "--accept-errors")
+
+
+@with_real_server
+class PostgresUpgrade(PostgresServer, unittest.TestCase):
+    def test_the_steps_that_a_failed_deploy_names_reach_the_next_major_version(self) -> None:
+        prefix = conda("postgresql-17", "postgresql=17")
+        self.begin()
+        rows = self.ask((READ,))
+        old, new = self.folder / "compose.yaml", self.folder / "new.yaml"
+        new.write_text(old.read_text().replace("environment: {", f"environment: {{PG_MAJOR: 17, PATH: '{prefix}/bin:{PATH}', ")
+                       .replace('volumes: ["data:', f'volumes: ["{prefix}:{prefix}:ro", "data:'))
+        with self.assertRaises(CommandFailed) as failed:
+            self.cluster.cli("deploy", "-f", str(new), timeout=SLOW)
+        steps = re.findall(r"homeostat (backup \w+ shop_data|stop db|start db)", failed.exception.stderr)
+        self.assertEqual(len(steps), 4, failed.exception.stderr)
+        for file, commands in ((old, steps[:2]), (new, steps[2:])):
+            self.cluster.cli("deploy", "-f", str(file), timeout=SLOW)
+            for command in commands:
+                self.cluster.cli(*command.split(), *["--yes"] * command.startswith("backup"), timeout=SLOW)
+        self.assertRegex(self.answer(("show server_version",)), r"^17\.")
+        self.assertEqual(self.answer((READ,)), rows)
 
 
 @with_real_server

@@ -89,5 +89,19 @@ class RedisCluster(RedisServer, unittest.TestCase):
         self.assertEqual(self.answer(self.READ), rows)
 
 
+@with_real_server
+class RedisReplica(RedisServer, unittest.TestCase):
+    def test_the_keys_need_accept_errors(self) -> None:
+        rows = self.begin()
+        self.backup_verb(0, "now")
+        self.ask(self.CHANGE)
+        file = self.folder / "compose.yaml"
+        file.write_text(file.read_text().replace("--appendonly", "--replicaof 127.0.0.1 1 --appendonly"))
+        self.cluster.cli("deploy", "-f", str(file), timeout=SLOW)
+        self.assertIn("--accept-errors", self.backup_verb(1, "restore", "--yes"))
+        self.assertIn("restore the primary", self.backup_verb(0, "restore", "--yes", "--accept-errors"))
+        self.assertEqual(self.answer(self.READ), rows)
+
+
 if __name__ == "__main__":
     unittest.main()

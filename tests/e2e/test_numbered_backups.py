@@ -4,7 +4,7 @@ import concurrent.futures
 import os
 
 import test_folders
-from support import LONG, PATIENCE, PATIENT, long_only
+from support import LONG, PATIENCE, PATIENT, long_only, run
 
 REGISTRY = "127.63.172.200:5000"
 # Notes the machine's uptime when it begins to serve and when it stops.
@@ -44,6 +44,18 @@ class NumberedBackups(test_folders.FolderCase):
         self.assertGreaterEqual(len(stops), count)
         for former, following in zip(stops, stops[1:]):
             self.assertLessEqual(former[1], following[0], f"two numbers were down at once: {stops}")
+
+    def test_plan_and_deploy_warn_of_a_shared_volume_and_of_another_first_slot(self) -> None:
+        for first, warning in ((1, f"all write to the volume {self.stack}_all"), (0, f"no longer mounts {self.stack}-2")):
+            with open(self.at("slots.yaml"), "w", encoding="utf-8") as file:
+                file.write(f"name: {self.stack}\nservices:\n"
+                           f"  pair: {{image: '{REGISTRY}/busybox:1', command: sleep 1000, stop_grace_period: 0s,\n"
+                           f"    x-first-slot: {first}, volumes: ['own:/data', 'all:/all'], deploy: {{replicas: 2}}}}\n"
+                           f"volumes: {{all: {{}}, own: {{name: '{self.stack}-{{{{.Task.Slot}}}}'}}}}\n")
+            for code, words in ((2, ["plan"]), (0, ["deploy", "--no-wait"])):
+                done = run(self.cluster, "--data", self.cluster.any_node().data, *words, "-f", file.name)
+                self.assertEqual(done.returncode, code, done.stderr)
+                self.assertIn(warning, done.stdout + done.stderr)
 
     def test_one_number_stops_at_a_time(self) -> None:
         self.deploy("every: 1h")
