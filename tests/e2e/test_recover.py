@@ -123,6 +123,7 @@ class Recover(LostClusterCase):
             self.assert_site("welcome", "first")
             self.command("exec", "web", "wget", "-qO-", "-T", "5", f"{OUTSIDE}/from-a-drill", code=1)
             self.assertIn("drill", self.command("backup", "now", "shop_uploads", "--yes", code=1))
+            self.assertIn("drill", self.command("backup", "rm", "shop_uploads", "--unused", code=1))
             self.assertIn("is a drill", self.recover("--yes", code=1))
             self.assertEqual(self.cluster.replicas("mail"), [])
             self.assertNotIn("10.77.0.254", self.command("notify", "ls"))

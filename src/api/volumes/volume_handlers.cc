@@ -17,6 +17,7 @@
 #include "api/mirror/mirror_commands.h"
 #include "api/mirror/mirror_views.h"
 #include "api/nodes/box_loss.h"
+#include "api/recovery/cluster_backup.h"
 #include "api/stacks/revisions.h"
 #include "api/volumes/place_users.h"
 #include "core/backup/backup_provenance.h"
@@ -450,6 +451,7 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
   if ((command.work == VolumeWork::kTest || restores) && std::ranges::none_of(view.services, copies_it))
     return ErrorResponse(404,
                          fmt::format("no deployed service has a volume '{}' with x-copies (backups)", name));
+  if (command.work == VolumeWork::kRemove && IsDrill(view)) return ErrorResponse(409, kDrillRefusal);
   if (command.work >= VolumeWork::kCopies) {
     command.box = volume != nullptr && CanBeAsked(view, volume->box) ? volume->box : view.self;
     if (const Member* box = command.work == VolumeWork::kRemove ? FindMember(view, command.box) : nullptr;

@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "base/check.h"
+#include "core/backup/repository_upkeep.h"
 #include "core/backup/restic_place.h"
 #include "core/model/format.h"
 #include "core/model/host_paths.h"
@@ -58,6 +59,10 @@ ClusterSaver::Task ClusterSaver::Poll(Now now, const Input& input) {
   due_since_ = waits_since_ = kNever;
   const bool tidies = now.mono >= tidy_not_before_ && IsOlderThanRefresh(state_.tidied_ms, now.wall_ms);
   return task_ = tidies ? Task::kTidy : Task::kNone;
+}
+
+std::uint32_t ClusterSaver::ShareToCheck() const {
+  return static_cast<std::uint32_t>(state_.tidied_ms / ToMs(kClusterBackupRefresh) % kRepositoryShares) + 1;
 }
 
 ClusterSaver::Task ClusterSaver::ChooseSave(Time now, const Input& input) const {

@@ -50,6 +50,8 @@ class ClusterSaver {
   Task Poll(Now now, const Input& input);
   // Returns the state to store, or nothing if it is unchanged.
   std::optional<ClusterBackupState> RecordResult(Now now, const ClusterBackupResult& result);
+  // Returns the share of the repository's data to check with kTidy. It stays the same until that task succeeds.
+  std::uint32_t ShareToCheck() const;
   bool IsBusy() const { return task_ != Task::kNone; }
 
  private:

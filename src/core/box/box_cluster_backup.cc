@@ -74,7 +74,8 @@ Result<BackUpCluster> BoxClusterBackup::TaskFor(const Turn& turn, ClusterSaver::
                      .keys = *std::move(keys),
                      .snapshot = {.cluster = cluster_, .saved_ms = turn.MedianNow().wall_ms},
                      .creates = task == ClusterSaver::Task::kSaveOrCreate,
-                     .shared = shared};
+                     .shared = shared,
+                     .share = saver_.ShareToCheck()};
   if (task == ClusterSaver::Task::kTidy) return work;
   if (const auto recovery = RecoveryNote().In(turn.node.AllDocuments())) {
     work.snapshot.predecessor = recovery->cluster;

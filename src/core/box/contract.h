@@ -222,7 +222,8 @@ struct BackUpCluster {
   ClusterSnapshot snapshot;
   std::shared_ptr<const SavedCluster> content = {};  // If it is null, delete the expired backups.
   bool creates = false;                              // Create the repository if there is none.
-  bool shared = false;  // Volumes use the repository too, and their boxes prune it.
+  bool shared = false;      // Volumes use the repository too, and their boxes prune and check it.
+  std::uint32_t share = 1;  // of the data, which a check reads (core/backup/repository_upkeep.h)
 };
 
 // Tell the shims of services with backups how long their replicas may run (core/worker/lease.h).

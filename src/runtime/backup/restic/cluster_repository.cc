@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/backup/restic_place.h"
+#include "runtime/backup/restic/upkeep.h"
 #include "runtime/os/files.h"
 
 namespace hs {
@@ -14,7 +15,6 @@ using enum ClusterBackupResult::Outcome;
 constexpr const char* kClusterFolder = "homeostat-cluster";
 constexpr const char* kClusterFile = "cluster.json";
 constexpr Duration kClusterListTimeout = 1min;  // restic itself retries an unreachable store for 15 minutes
-constexpr Duration kClusterTransferTimeout = 24h;
 constexpr Duration kClusterLockWait = 1min;
 constexpr std::size_t kBundlesInOneCall = 500;  // limits the length of the command line
 
@@ -69,7 +69,7 @@ ClusterBackupResult StoreClusterBackup(const ResticProgram& restic, const BackUp
   // A new link changes a file's ctime, and restic would read all bundles again.
   const ResticCall backup{.words = {"backup", "--json", "--quiet", "--ignore-ctime", "--host", upload.host,
                                     "--tag", TagsOfClusterSnapshot(order.snapshot), "--", kClusterFolder},
-                          .timeout = kClusterTransferTimeout,
+                          .timeout = 0s,
                           .lock_wait = kClusterLockWait,
                           .folder = folder};
   const Result<DraftSnapshot> made =
@@ -87,10 +87,13 @@ ClusterBackupResult ExpireClusterBackups(const ResticProgram& restic, const Back
                               "--group-by", "", "--keep-last", "10", "--keep-daily", "30"},
                     .timeout = 2h,
                     .lock_wait = 10min};
-  if (!order.shared) forget.words.emplace_back("--prune");
   const ResticEnd end = restic.Call(forget, stop);
-  if (end.ok()) return {kDone, ""};
-  return {kFailed, "expired backups could not be deleted: " + end.why};
+  if (!end.ok()) return {kFailed, "expired backups could not be deleted: " + end.why};
+  if (order.shared) return {kDone, ""};
+  const ResticSettings settings{restic, order.repository, {}, {}, {}};
+  Result<void> done = CheckResticRepository(settings, order.share, stop);
+  if (done) done = PruneResticRepository(settings, stop);
+  return {done ? kDone : kFailed, done ? "" : done.error().message};
 }
 
 Result<ClusterListing> ListClusterBackups(const ResticProgram& restic) {
@@ -111,7 +114,7 @@ Result<std::string> ReadClusterFile(const ResticProgram& restic, const std::stri
 Result<void> FetchClusterBundles(const ResticProgram& restic, const std::string& snapshot,
                                  const std::vector<Digest>& bundles, const fs::path& folder) {
   ResticCall restore{.words = {"restore", "--no-lock", "--quiet", "--target", folder.filename(), snapshot},
-                     .timeout = kClusterTransferTimeout,
+                     .timeout = 0s,
                      .folder = folder};
   for (std::size_t i = 0; i < bundles.size() && bundles.size() <= kBundlesInOneCall; ++i)
     restore.words.push_back("--include=" + FetchedBundle("/", bundles[i]).string());

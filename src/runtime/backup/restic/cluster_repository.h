@@ -25,6 +25,7 @@ struct ClusterUpload {
 ClusterBackupResult StoreClusterBackup(const ResticProgram& restic, const BackUpCluster& order,
                                        const ClusterUpload& upload, const std::stop_token& stop);
 // Keeps the cluster's 10 newest backups, and one for each of the last 30 days. Other clusters' backups stay.
+// Unless volumes share the repository, it is also pruned and checked.
 ClusterBackupResult ExpireClusterBackups(const ResticProgram& restic, const BackUpCluster& order,
                                          const std::stop_token& stop);
 
