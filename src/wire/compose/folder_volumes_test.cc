@@ -66,6 +66,15 @@ TEST(FolderVolumesTest, OneWriterBacksUpAFolderWithCopies) {
                   .contains("other x-copies"));
 }
 
+TEST(FolderVolumesTest, AFolderBelowTheWorkingDirectoryHasCopiesToo) {
+  TestProject project(TestFiles{{"media/a", ""}});
+  project.options.variables = {{"PWD", "/home/me/shop"}};
+  project.options.directory = "/home/me/shop";
+  const ComposeFile file = project.Read(
+      {ImageService("volumes: [{type: bind, source: '${PWD}/media', target: /m, x-copies: {every: 1h}}]")});
+  EXPECT_EQ(ServiceOf(file, "a").copies, (std::vector<BackupPlan>{{.volume = "shop.media", .every = 1h}}));
+}
+
 TEST(FolderVolumesTest, CopiesOfAnyOtherMountGiveAWarning) {
   for (const std::string mount : {"type: bind, source: ./media, read_only: true", "type: bind, source: /srv",
                                   "type: volume, source: data", "type: tmpfs"}) {

@@ -309,14 +309,15 @@ class MountReader {
         {"x-copies", [&](const Spot& at) { copies = at; }},
     };
     reader_.Keys(spot, handlers);
-    std::optional<BackupPlan> plan;
-    if (copies && !source.starts_with('/') && (type == "bind" || type.empty()))
-      plan = ReadCopies(reader_, *copies);
+    const bool lacks_target = mount.target.empty();
     const std::size_t folders = draft_.folders.size();
     AddLong(spot, type, source, std::move(mount));
+    if (!copies) return;
     if (draft_.folders.size() > folders) {
-      draft_.folders.back().copies = std::move(plan);
-    } else if (copies) {
+      draft_.folders.back().copies = ReadCopies(reader_, *copies);
+    } else if (lacks_target) {
+      ReadCopies(reader_, *copies);  // The file is refused, and all its problems are listed at once.
+    } else {
       reader_.Warn(*copies,
                    "has no effect here: a mount can have it only for a folder of the project, such as "
                    "./media. For a named volume, it belongs under volumes.NAME");
