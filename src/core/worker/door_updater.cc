@@ -78,7 +78,10 @@ void HideFillingServices(const Documents& documents, const std::vector<DesiredSe
   for (const DesiredService& one : wanted) {
     const bool is_filled = std::ranges::any_of(one.spec.copies, [&](const BackupPlan& plan) {
       const VolumeDoc* volume = FindVolume(documents, plan.volume);
-      return volume != nullptr && volume->state != VolumeState::kHere && !volume->copy.empty();
+      if (volume == nullptr) return false;
+      // After a failed load, the replica runs on the partial data until the restorer has killed it.
+      return volume->state == VolumeState::kReading ||
+             (volume->state == VolumeState::kComing && !volume->copy.empty());
     });
     if (!is_filled) continue;
     const auto service = std::ranges::find(services, one.spec.name, &DoorService::name);

@@ -9,7 +9,7 @@ namespace hs {
 namespace {
 
 // Whether `db` and `other`, which run one image, are peers while the volume of `db` is in this state.
-bool ArePeersWhile(VolumeState state, bool other_has_volume) {
+bool ArePeersWhile(VolumeState state, bool other_has_volume, const std::string& backup = "") {
   std::vector<DesiredService> wanted;
   std::vector<DoorService> services;
   for (const std::string name : {"db", "other"}) {
@@ -26,6 +26,7 @@ bool ArePeersWhile(VolumeState state, bool other_has_volume) {
   VolumeDoc volume;
   volume.name = "db";
   volume.state = state;
+  volume.copy = backup;
   Documents documents;
   documents[VolumeKey("db")].body = volume;
   ConnectPeers(wanted, services);
@@ -36,6 +37,7 @@ bool ArePeersWhile(VolumeState state, bool other_has_volume) {
 TEST(DoorUpdaterTest, AClientWithTheSameImageDoesNotReachADatabaseThatReadsItsDump) {
   EXPECT_TRUE(ArePeersWhile(VolumeState::kHere, false));
   EXPECT_FALSE(ArePeersWhile(VolumeState::kReading, false));
+  EXPECT_FALSE(ArePeersWhile(VolumeState::kComing, false, "backups/db/1.dump")) << "after a failed load";
   EXPECT_TRUE(ArePeersWhile(VolumeState::kReading, true)) << "members start only together";
 }
 
