@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "api/stacks/progress.h"
 #include "api/view_fixture_test.h"
 #include "core/backup/restore.h"
@@ -19,10 +21,14 @@ class RestoreInDeploy : public testing::Test {
     view_.documents.push_back(
         {VolumeKey("data"), kStamp,
          VolumeDoc{"data", TestNode(1), "backups/data/1.dump", 1, VolumeState::kComing}});
+    std::ranges::sort(view_.documents.Edit(), {}, &Document::key);
   }
   void Waits(const std::string& mark) {
     view_.events.push_back(
         TestEvent("volume.waits", "web", "access denied", {ReasonCode::kVolumeBackup, "data", mark}));
+  }
+  Document& VolumeDocument() {
+    return *std::ranges::find(view_.documents.Edit(), VolumeKey("data"), &Document::key);
   }
   Progress Ask() const { return DeployProgress(view_, "shop", kStamp, {.only = {"web"}}); }
 
@@ -33,7 +39,7 @@ class RestoreInDeploy : public testing::Test {
 
 TEST_F(RestoreInDeploy, IsAwaitedWhateverTheReplicasReport) {
   EXPECT_FALSE(Ask().done);
-  std::get<VolumeDoc>(view_.documents.Edit().back().body).state = VolumeState::kHere;
+  std::get<VolumeDoc>(VolumeDocument().body).state = VolumeState::kHere;
   EXPECT_TRUE(Ask().done);
 }
 
@@ -52,7 +58,8 @@ TEST_F(RestoreInDeploy, AnEarlierFailureDoesNotFailTheDeployThatFixesIt) {
   Waits(StuckRestoreMark(web_.hash, {.volume = "data", .back = {"wrong"}}));
   EXPECT_FALSE(Ask().failed) << "another command";
   Waits(StuckRestoreMark(web_.hash, web_.spec.copies[0]));
-  view_.documents.Edit().back().stamp.wall_ms = 1'700'000'000'001;
+  EXPECT_TRUE(Ask().failed);
+  VolumeDocument().stamp.wall_ms = 1'700'000'000'001;
   EXPECT_FALSE(Ask().failed) << "the restore has begun again";
 }
 
