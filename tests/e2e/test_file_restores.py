@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import unittest
 
+import needs
 from restic_case import STACK, ResticCase, tree
 from support import long_only
 
@@ -86,7 +87,8 @@ class FileRestores(ResticCase):
             self.cluster.close()
 
     @long_only
-    def test_a_full_disk_keeps_nothing(self) -> None:
+    @needs.mounts
+    def test_a_full_disk_keeps_only_what_is_small(self) -> None:
         self.start()
         volumes = pathlib.Path(self.cluster.any_node().data, "volumes")
         volumes.mkdir(exist_ok=True)
@@ -95,9 +97,12 @@ class FileRestores(ResticCase):
         volume = self.back_up_files(IN_FOLDER)
         saved = tree(volume)
         (volume / "large").write_bytes(bytes(97 << 20))
+        (volume / "index").write_text("newer")
+        kept = self.restore_and_find_kept("--path", "index")
+        self.assertEqual((kept / "index").read_text(), "newer")
         done = self.command(*RESTORE)
         self.assertIn("too little disk space to keep it", done.stderr)
-        self.assertEqual((done.returncode, tree(volume), list(volumes.glob("*.kept-*"))), (0, saved, []))
+        self.assertEqual((done.returncode, tree(volume), list(volumes.glob("*.kept-*"))), (0, saved, [kept]))
 
 
 if __name__ == "__main__":

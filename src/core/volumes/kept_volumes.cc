@@ -21,6 +21,10 @@ bool HasRoomToKeep(const KeepingCost& cost) {
   return cost.free_bytes >= cost.copy_bytes + std::min(kFreeBytesMin, cost.disk_bytes / 20);
 }
 
+bool IsCheapToKeep(std::uint64_t content_bytes, std::uint64_t free_bytes) {
+  return content_bytes <= free_bytes / 10;
+}
+
 Result<std::string> PathToRestore(std::string_view text) {
   std::string path;
   for (const std::string_view name : Split(text, '/')) {

@@ -19,6 +19,8 @@ struct KeepingCost {
 };
 // Services write to the same disk, so 2 GiB must stay free, or 5% of a small disk.
 bool HasRoomToKeep(const KeepingCost& cost);
+// Content of at most a tenth of the free space is kept on any disk, since its deletion would hardly help.
+bool IsCheapToKeep(std::uint64_t content_bytes, std::uint64_t free_bytes);
 
 // Normalises the argument of `backup restore --path` to a form such as a/b. A leading slash means the top of
 // the volume. Refuses the whole volume, and any path with "..".

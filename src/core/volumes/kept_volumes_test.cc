@@ -20,6 +20,11 @@ TEST(KeptVolumes, LeaveSpaceForTheServices) {
   EXPECT_FALSE(HasRoomToKeep({1000 * kGib, 10 * kGib, 9 * kGib})) << "a copy from a mirror";
 }
 
+TEST(KeptVolumes, AreNotDeletedForATenthOfTheFreeSpace) {
+  EXPECT_TRUE(IsCheapToKeep(100, 1000));
+  EXPECT_FALSE(IsCheapToKeep(101, 1000));
+}
+
 TEST(PathsToRestore, StayInsideTheVolume) {
   for (const char* text : {"a/b", "/a/b", "./a//b/", "a/./b/."})
     EXPECT_EQ(PathToRestore(text).value_or("refused"), "a/b") << text;

@@ -143,8 +143,10 @@ bool CanKeep(const fs::path& content, const fs::path& volumes) {
   struct stat from {};
   struct stat to {};
   if (error || lstat(content.c_str(), &from) != 0 || stat(disk.c_str(), &to) != 0) return true;
-  const std::uint64_t copy_bytes = from.st_dev == to.st_dev ? 0 : AllocatedBytesOf(content).value_or(0);
-  return HasRoomToKeep({space.capacity, space.available, copy_bytes});
+  // The services are stopped meanwhile, so the files are counted only if their size decides.
+  if (from.st_dev == to.st_dev && HasRoomToKeep({space.capacity, space.available})) return true;
+  const std::uint64_t bytes = AllocatedBytesOf(content).value_or(0);
+  return IsCheapToKeep(bytes, space.available) || HasRoomToKeep({space.capacity, space.available, bytes});
 }
 
 Result<fs::path> NarrowDraft(const fs::path& draft, const fs::path& volume, const fs::path& path) {
