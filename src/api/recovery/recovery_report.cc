@@ -13,7 +13,7 @@
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"
-#include "core/intent/affinity_groups.h"
+#include "api/volumes/restore_progress.h"
 #include "core/intent/keys.h"
 #include "core/model/places.h"
 #include "core/volumes/volume_life.h"
@@ -38,16 +38,6 @@ void ReportOnStack(const NodeView& view, const std::string& name, RecoveryReport
   }
 }
 
-// Returns why the restore of the volume does not go on, or an empty string.
-std::string RestoreTrouble(const NodeView& view, const std::vector<std::string>& users,
-                           const std::string& volume) {
-  for (const Event* event : EventsAbout(view, users, view.events.size())) {
-    if (event->reason.Is(ReasonCode::kVolumeBackup, volume))
-      return event->kind == "volume.waits" ? event->cause : "";
-  }
-  return {};
-}
-
 void ReportOnVolume(const NodeView& view, const FormerVolume& former, RecoveryReport& report) {
   const std::string subject = "the volume " + former.name;
   std::vector<std::string> users;
@@ -65,11 +55,13 @@ void ReportOnVolume(const NodeView& view, const FormerVolume& former, RecoveryRe
   const auto* volume = place == nullptr ? nullptr : std::get_if<VolumeDoc>(&place->body);
   const auto source = SourceIn(DocumentAt(view, VolumeKey(SourceNoteOf(former.name))));
   if (volume != nullptr && volume->state != VolumeState::kHere) {
-    const std::string trouble = RestoreTrouble(view, users, former.name);
+    const PendingRestore restore = LastFailureOfRestore(view, former.name, place->stamp);
     // A dump is loaded only once its service runs, which may never happen.
-    const bool goes_on = trouble.empty() && (volume->state == VolumeState::kComing || has_replica);
-    (goes_on ? report.restoring : report.waiting)
-        .push_back(trouble.empty() ? subject + " is being restored" : trouble);
+    const bool goes_on = restore.failure.empty() && (volume->state == VolumeState::kComing || has_replica);
+    (goes_on            ? report.restoring
+     : restore.is_stuck ? report.missing
+                        : report.waiting)
+        .push_back(restore.failure.empty() ? subject + " is being restored" : restore.failure);
   } else if (volume != nullptr && source && source->start == LifeStart::kRestored) {
     report.back.push_back(subject + " is restored from its backup of " + WhenText(source->backup_ms));
   } else if (volume != nullptr && source && source->start == LifeStart::kImported) {

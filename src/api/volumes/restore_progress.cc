@@ -9,7 +9,6 @@
 #include "core/intent/keys.h"
 
 namespace hs {
-namespace {
 
 // The service whose plan restores the volume may be another one than the service that waits for it.
 PendingRestore LastFailureOfRestore(const NodeView& view, const std::string& volume, const Stamp& written) {
@@ -27,8 +26,6 @@ PendingRestore LastFailureOfRestore(const NodeView& view, const std::string& vol
   }
   return {};
 }
-
-}  // namespace
 
 std::optional<PendingRestore> PendingRestoreOf(const NodeView& view, const DesiredService& service) {
   std::optional<PendingRestore> worst;

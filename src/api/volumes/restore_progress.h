@@ -13,6 +13,9 @@ struct PendingRestore {
   bool is_stuck = false;  // The restore does not continue without an operator.
 };
 
+// `written` is the stamp of the volume's document.
+PendingRestore LastFailureOfRestore(const NodeView& view, const std::string& volume, const Stamp& written);
+
 // Returns nothing if all volumes that the service mounts have their data, or if the service is stopped.
 std::optional<PendingRestore> PendingRestoreOf(const NodeView& view, const DesiredService& service);
 
