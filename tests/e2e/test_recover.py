@@ -101,8 +101,8 @@ class Recover(LostClusterCase):
                          [greeting, "swordfish", "about us"])
         self.assertEqual([self.curl(f"/uploads/{name}").strip() for name in uploads], list(uploads))
 
-    def run_first_site(self, size: int = 1) -> None:
-        with self.boxes(size), self.registry(), self.checkout(FILES) as folder:
+    def run_first_site(self) -> None:
+        with self.boxes(), self.outside(), self.registry(), self.checkout(FILES) as folder:
             self.command("deploy", "-f", f"{folder}/compose.yaml")
             self.assertIn("the cluster itself has no backup", self.command("size"))
             self.upload("first")
@@ -121,7 +121,7 @@ class Recover(LostClusterCase):
         with self.boxes(), self.outside() as asked:
             self.assertIn("the drill passed", self.recover("--drill", "--yes"))
             self.assert_site("welcome", "first")
-            self.command("exec", "web", "wget", "-qO-", "-T", "5", f"{OUTSIDE}/from-a-drill", code=1)
+            self.command("exec", "web", "wget", "-qO-", f"{OUTSIDE}/from-a-drill", code=1)
             self.assertIn("drill", self.command("backup", "now", "shop_uploads", "--yes", code=1))
             self.assertIn("drill", self.command("backup", "rm", "shop_uploads", "--unused", code=1))
             self.assertIn("is a drill", self.recover("--yes", code=1))
@@ -164,7 +164,7 @@ class Recover(LostClusterCase):
         with self.boxes():
             said = self.recover("--yes", code=1)
             self.assertRegex(said, "not back +the volume parts_scratch: it had no backup")
-            self.assertRegex(said, "not back +the stack parts: .*pinned cannot be placed.*disk")
+            self.assertRegex(said, "not back +the stack parts: .*No box has node.labels.disk == ssd, which pinned needs")
             self.command("nodes", "label", self.cluster.nodes[0].name, "disk=ssd")
             self.cluster.wait(lambda: self.cluster.healthy("pinned"), PATIENCE, "the service has a box again")
             report = json.loads(self.recover("--json", code=1))
@@ -172,7 +172,7 @@ class Recover(LostClusterCase):
 
     @long_only
     def test_another_box_saves_the_version_that_runs_and_the_repository_may_move(self) -> None:
-        with self.boxes(3), self.registry(), self.checkout(FILES) as folder:
+        with self.boxes(3), self.outside(), self.registry(), self.checkout(FILES) as folder:
             self.command("deploy", "-f", f"{folder}/compose.yaml")
             self.upload("first")
             home = self.cluster.replicas("web")[0]["node"]
@@ -190,7 +190,7 @@ class Recover(LostClusterCase):
             moved = self.repository.rename(self.top / "moved")
             self.repository.mkdir()
             self.command("quota", "set", "services", "--replicas", "50")
-            self.cluster.wait(lambda: "configuration cannot be backed up" in self.command("status"), SLOW, "status says so")
+            self.cluster.wait(lambda: "configuration cannot be backed up" in self.command("status"), PATIENCE, "status says so", every=1)
             self.assertEqual(list(self.repository.iterdir()), [], "the disk may only be unmounted")
             shutil.rmtree(self.repository)
             self.repository = moved

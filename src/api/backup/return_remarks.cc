@@ -16,13 +16,6 @@
 namespace hs {
 namespace {
 
-std::string NeedWords(const Constraint& need) {
-  if (need.label == kDeviceOfBox) return "the device " + need.value;
-  if (need.label.ends_with(kHostPathsLabel)) return "host paths (--allow-host-paths)";
-  const std::string label = need.label == kArchitectureOfBox ? "node.platform.arch" : need.label;
-  return fmt::format("{} {} {}", label, need.equal ? "==" : "!=", need.value);
-}
-
 // "/data in db"
 std::string WhereMounted(const GroupedServices& services, const std::string& volume) {
   for (const DesiredService* service : services) {
@@ -72,6 +65,13 @@ void AddReturnRemarks(const NodeView& view, const Documents& documents, const Gr
 
 }  // namespace
 
+std::string ConstraintInWords(const Constraint& need) {
+  if (need.label == kDeviceOfBox) return "the device " + need.value;
+  if (need.label.ends_with(kHostPathsLabel)) return "host paths (--allow-host-paths)";
+  const std::string label = need.label == kArchitectureOfBox ? "node.platform.arch" : need.label;
+  return fmt::format("{} {} {}", label, need.equal ? "==" : "!=", need.value);
+}
+
 std::string WhyNoOtherBox(const NodeView& view, const GroupedServices& services) {
   const NodeId home = services.front()->group.box;
   std::vector<const Member*> boxes;
@@ -93,7 +93,7 @@ std::string WhyNoOtherBox(const NodeView& view, const GroupedServices& services)
   for (const Constraint& need : needs.constraints) {
     ServiceSpec one;
     one.constraints = {need};
-    (suffice(one) ? all : scarce).insert(NeedWords(need));
+    (suffice(one) ? all : scarce).insert(ConstraintInWords(need));
   }
   return fmt::format("no other box can run it: it needs {}",
                      fmt::join(scarce.empty() ? all : scarce, " and "));

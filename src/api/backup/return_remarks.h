@@ -16,4 +16,7 @@ std::string WhyNoOtherBox(const NodeView& view, const GroupedServices& services)
 // `writes`: of the deploy. One clause each, without a full stop.
 std::vector<std::string> ReturnRemarks(const NodeView& view, const Writes& writes, std::string_view stack);
 
+// Returns a text such as "node.labels.disk == ssd".
+std::string ConstraintInWords(const Constraint& need);
+
 }  // namespace hs

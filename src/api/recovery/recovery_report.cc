@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "api/backup/return_remarks.h"
 #include "api/find.h"
 #include "api/json.h"
 #include "api/recovery/cluster_backup.h"
@@ -16,23 +17,46 @@
 #include "api/volumes/restore_progress.h"
 #include "core/intent/keys.h"
 #include "core/model/places.h"
+#include "core/placement/fleet.h"
 #include "core/volumes/volume_life.h"
 
 namespace hs {
 namespace {
 
+// The labels of the lost boxes are in no backup, so a person has to know which one to give a new box.
+std::string UnmetConstraints(const NodeView& view, const StackSpec& stack) {
+  std::string words;
+  for (const ServiceSpec& service : stack.services) {
+    for (const Constraint& constraint : service.constraints) {
+      ServiceSpec needs;
+      needs.constraints = {constraint};
+      const auto meets = [&](const Member& box) {
+        return IsPresent(box.state) && Fleet::Matches(box, needs);
+      };
+      if (std::ranges::none_of(view.members, meets))
+        words += fmt::format(". No box has {}, which {} needs", ConstraintInWords(constraint), service.name);
+    }
+  }
+  return words;
+}
+
 void ReportOnStack(const NodeView& view, const std::string& name, RecoveryReport& report) {
   const std::string subject = "the stack " + name;
   const Document* document = FindStack(view, name);
   if (document == nullptr) return report.missing.push_back(subject + ": it is not deployed");
-  const Progress progress = DeployProgress(view, name, document->stamp);
+  ProgressScope scope;  // A scheduled run may fail only because its database is still being restored.
+  for (const DesiredService& service : view.services) {
+    if (service.stack == name && !service.spec.cron) scope.only.insert(service.spec.name);
+  }
+  const Progress progress = DeployProgress(view, name, document->stamp, scope);
   if (progress.done && progress.doorless) {
     report.waiting.push_back(
         fmt::format("{}: no door serves it: {}", subject, fmt::join(progress.warnings, "; ")));
   } else if (progress.done) {
     report.back.push_back(subject + (progress.all_stopped ? " is stopped" : " is healthy"));
   } else if (progress.failed || progress.is_short) {
-    report.missing.push_back(subject + ": " + progress.reason);
+    report.missing.push_back(subject + ": " + progress.reason +
+                             UnmetConstraints(view, std::get<StackSpec>(document->body)));
   } else {
     report.waiting.push_back(fmt::format("{}: {}", subject, fmt::join(progress.lines, "; ")));
   }

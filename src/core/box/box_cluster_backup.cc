@@ -31,17 +31,19 @@ void BoxClusterBackup::OnPulse(const Turn& turn) {
       !node.See().KnowsWhatRuns())
     return;
   UpdateSelection(node);
+  const auto stored = ClusterBackupStateNote().In(node.AllDocuments()).value_or(ClusterBackupState{});
   const bool shared = HoldsVolumesToo(order->repository, node.Services());
-  const ClusterSaver::Task task =
-      saver_.Poll(turn.MedianNow(),
-                  {.repository = order->repository,
-                   .order = FingerprintOfStamp(document->stamp),
-                   .content = selection_.fingerprint,
-                   .stored = ClusterBackupStateNote().In(node.AllDocuments()).value_or(ClusterBackupState{}),
-                   .creates = order->box == turn.self,
-                   .shared = shared});
+  const ClusterSaver::Task task = saver_.Poll(turn.MedianNow(), {.repository = order->repository,
+                                                                 .order = FingerprintOfStamp(document->stamp),
+                                                                 .content = selection_.fingerprint,
+                                                                 .stored = stored,
+                                                                 .creates = order->box == turn.self,
+                                                                 .shared = shared});
   if (task == ClusterSaver::Task::kNone) return;
-  Result<BackUpCluster> work = TaskFor(turn, task, shared);
+  // No volume creates a repository again that has had backups.
+  const bool relies_on_volumes =
+      shared && (task == ClusterSaver::Task::kTidy || stored.repository != order->repository);
+  Result<BackUpCluster> work = TaskFor(turn, task, relies_on_volumes);
   if (!work) return RecordResult(turn, {.text = work.error().message});
   turn.Do(*std::move(work));
 }

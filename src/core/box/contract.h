@@ -222,7 +222,7 @@ struct BackUpCluster {
   ClusterSnapshot snapshot;
   std::shared_ptr<const SavedCluster> content = {};  // If it is null, delete the expired backups.
   bool creates = false;                              // Create the repository if there is none.
-  bool shared = false;      // Volumes use the repository too, and their boxes prune and check it.
+  bool shared = false;      // The boxes of volumes in the same repository create, prune and check it.
   std::uint32_t share = 1;  // of the data, which a check reads (core/backup/repository_upkeep.h)
 };
 

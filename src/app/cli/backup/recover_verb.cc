@@ -59,7 +59,7 @@ std::string DescribeBackup(const ClusterSnapshot& snapshot, const SavedCluster& 
     if (volume.source == FormerVolume::Source::kBackup)
       text += fmt::format("volume      {}, from its newest backup\n", volume.name);
   }
-  text += fmt::format("secrets     {}, with certificates\n",
+  text += fmt::format("secrets     {} secrets and certificates\n",
                       std::ranges::count_if(saved.secrets, std::not_fn(IsNote), &SecretDoc::name));
   for (const auto& [count, what] : {std::pair(CountNotes<AlertTarget>(saved), "destinations of alerts"),
                                     std::pair(CountNotes<AddedAddress>(saved), "floating addresses"),
