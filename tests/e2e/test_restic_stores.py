@@ -80,6 +80,8 @@ class Stores(StoreCase):
         first, second = self.back_up(), self.back_up()
         self.assertEqual(self.listed().count(first), 2)
         self.fails("not among", "backup", "rm", "keep_data", first, "../../keys", "--yes")
+        self.fails("takes no NAME", "backup", "rm", "keep_data", first, "--unused", "--yes")
+        self.fails("only a restic repository", "backup", "rm", "keep_data", "--unused")
         self.succeeds("backup", "rm", "keep_data", first, "--yes")
         self.assertEqual([path for path in self.files("keep_data") if first in path.name], [])
         self.assertEqual((self.listed().count(first), self.listed().count(second)), (0, 2))
@@ -195,6 +197,9 @@ class StoreFaults(StoreCase):
         store.append_only = True
         self.fails("403", "backup", "rm", "keep_data", name, "--yes")
         self.assertEqual(self.listed(), [name])
+        (self.volume() / "rows").write_bytes(self.rows)
+        self.assertEqual([name, self.back_up()], self.listed())
+        self.assertEqual(tree(self.by_hand("--cacert", certificate) / "keep_data"), tree(self.volume()))
 
 
 if __name__ == "__main__":

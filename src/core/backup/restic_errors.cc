@@ -7,8 +7,10 @@
 namespace hs {
 namespace {
 
-constexpr std::string_view kNoSpaceWords[] = {"no space left", "quota",        "insufficient storage",
-                                              "cap exceeded",  "storage full", "minimum free drive"};
+// Errors also name files and buckets, so a single word such as "quota" proves nothing.
+constexpr std::string_view kNoSpaceWords[] = {"no space left", "quota exceeded",       "quotaexceeded",
+                                              "exceeds quota", "insufficient storage", "cap exceeded",
+                                              "storage full",  "minimum free drive"};
 constexpr std::string_view kDamageWords[] = {"repository contains errors",     "packs from index missing",
                                              "index is not complete",          "pack size does not match",
                                              "ciphertext verification failed", "invalid data returned"};

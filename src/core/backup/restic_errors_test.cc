@@ -18,6 +18,12 @@ TEST(ResticErrors, OnlyCorruptContentLetsAListSkipASnapshot) {
   EXPECT_FALSE(CorruptSnapshotsIn("could not load snapshots: invalid data returned\n"));
 }
 
+TEST(ResticErrors, TheNameOfAFileDoesNotMakeADiskFull) {
+  EXPECT_TRUE(ReportsNoSpace("write /backups/data/ab: disk quota exceeded"));
+  EXPECT_TRUE(ReportsNoSpace("unexpected HTTP response (507): 507 Insufficient Storage"));
+  EXPECT_FALSE(ReportsNoSpace("ignoring error for /v/quotations/7.pdf: ciphertext verification failed"));
+}
+
 TEST(ResticErrors, AFileHasVanishedOnlyOnEvidence) {
   using Cause = SkippedFile::Cause;
   using State = SkippedFile::State;

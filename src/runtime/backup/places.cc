@@ -40,6 +40,8 @@ Result<void> BackupPlaces::DeleteOutside(const std::vector<std::string>& files, 
                                          const std::stop_token& stop) const {
   if (UsesRestic(plan))
     return restic ? restic->Delete(files, !is_making, stop) : std::unexpected(restic.error());
+  if (files.empty())
+    return BadInput("only a restic repository has unused data, and the volume's x-copies names none");
   const BackupResult listed = List(BackupPlace::kOutside, stop);
   if (!listed) return std::unexpected(listed.error());
   for (const std::string& file : files) {

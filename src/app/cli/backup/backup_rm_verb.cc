@@ -46,6 +46,8 @@ std::set<std::string> BackupsToDelete(const std::vector<DataRow>& rows, const Ba
 void DeleteBackups(CliContext& context, const BackupRmFlags& flags, const BackupLister& list) {
   if (flags.volume.empty() || (flags.names.empty() && !flags.unused))
     throw CliError("name a volume, and the backups to delete: homeostat backup ls lists them");
+  if (flags.unused && !flags.names.empty())
+    throw CliError("--unused takes no NAME: deleting a backup also deletes the unused data");
   const std::vector<DataRow> rows = flags.names.empty() ? std::vector<DataRow>() : list(flags.volume);
   const std::set<std::string> chosen = BackupsToDelete(rows, flags);
   if (!chosen.empty() && !flags.yes)
