@@ -89,8 +89,8 @@ class Stores(StoreCase):
 
 
 @long_only
-class StoreFaults(StoreCase):
-    FIRST = "127.62.35.1"
+class Stalls(StoreCase):
+    FIRST = "127.62.36.1"
 
     def test_a_stalled_upload_fails_and_delays_no_other_destination(self) -> None:
         self.start()
@@ -108,6 +108,11 @@ class StoreFaults(StoreCase):
         store.flows.set()
         self.back_up()
         self.assertEqual(tree(self.by_hand() / "keep_data"), tree(self.volume()))
+
+
+@long_only
+class StoreFaults(StoreCase):
+    FIRST = "127.62.35.1"
 
     def test_a_lost_pack_is_reported_until_the_repository_is_repaired(self) -> None:
         self.start()
