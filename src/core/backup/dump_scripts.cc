@@ -260,8 +260,11 @@ adapt() {
   printf '%s\n' "SET $session;" "$drops" "$first" "$second"
   rest '-- Dump completed'
 } | adapt | sql --comments ${lenient:+--force} >/dev/null || [ -n "$lenient" ]
-[ "$user" != root ] || printf '%s\n' "$limits" "$kept" 'FLUSH PRIVILEGES;' | sql ||
-  flaw "root cannot log in: the service needs the password that root had at the time of the backup"
+[ "$user" != root ] || refusal=$(printf '%s\n' "$limits" "$kept" 'FLUSH PRIVILEGES;' | sql 2>&1) || if has "$refusal" 'ERROR 1045 '; then
+  flaw "Access denied for root: the service needs the password that root had at the time of the backup"
+else
+  flaw "$refusal"
+fi
 )sh";
 
 // The temporary server is the only one that forks. Images from MongoDB 6 on have only the shell mongosh.
