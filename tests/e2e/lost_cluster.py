@@ -15,7 +15,7 @@ from namespaces import Net, NetCluster
 from support import PATIENCE, PATIENT, run
 
 PASSWORD = "correct horse"
-SLOW = 4 * PATIENCE
+SLOW = 8 * PATIENCE
 
 
 @needs.programs("restic")

@@ -1,8 +1,10 @@
 """WordPress, and a built app with PostgreSQL and a secret, lose all boxes and their checkouts twice. Clients log in and read."""
 
+import glob
 import pathlib
 import re
 import shutil
+import subprocess
 import unittest
 
 import needs
@@ -54,39 +56,49 @@ volumes:
   data: {{x-copies: {{every: 24h, dump: postgres, test: never, to: "REPOSITORY", keys: repository}}}}
 secrets: {{password: {{file: ./password}}, repository: {{file: ./keys}}}}
 """
-DOCKERFILE = f"""FROM {REGISTRY}/postgres:15
-COPY busybox /busybox
+PSQL = max(glob.glob("/usr/lib/postgresql/*/bin/psql"), default="")
+DOCKERFILE = """FROM scratch
+COPY programs /
 COPY --chmod=755 orders /www/cgi-bin/orders
 ENTRYPOINT ["/busybox", "httpd", "-f", "-p", "80", "-h", "/www"]
 """
 # The client's password is the secret. The query string, if any, becomes an order.
-ORDERS = """#!/bin/sh
-export PGPASSWORD="$(cat /run/secrets/password)" PGHOST=postgres PGUSER=postgres
+ORDERS = """#!/busybox sh
+export PGPASSWORD="$(/busybox cat /run/secrets/password)" PGHOST=postgres PGUSER=postgres
 test "$HTTP_X_PASSWORD" = "$PGPASSWORD" || { printf 'Status: 403\\r\\n\\r\\n'; exit; }
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
-psql -qAt -c "create table if not exists orders (item text)" -c "insert into orders select nullif('$QUERY_STRING', '')" \\
+/psql -qAt -c "create table if not exists orders (item text)" -c "insert into orders select nullif('$QUERY_STRING', '')" \\
   -c "select item from orders where item is not null order by 1"
 """
 BLOG_HOST, SHOP_HOST = ("-H", "Host: blog.test"), ("-H", "Host: shop.test")
 
 
+def copy_programs(root: pathlib.Path) -> None:
+    for library in re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", PSQL], text=True)):
+        (root / library[1:]).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(library, root / library[1:])
+    for program in ("/bin/busybox", PSQL):
+        shutil.copy(program, root)
+
+
 @long_only
+@unittest.skipUnless(PSQL, "needs postgresql: HS_LONG=1 tools/deps full")
 @needs.programs("podman")
 class RealSites(LostClusterCase):
     def deploy_both(self) -> None:
         with Registry(REGISTRY, self.top / "registry") as registry:
             registry.push("wordpress", "mariadb", "postgres")
-            with self.checkout({"compose.yaml": BLOG, ".env": "PASSWORD=only-in-the-checkout\n"}) as folder:
-                self.command("deploy", "-f", f"{folder}/compose.yaml", "--timeout", "7m")
             machine = ImageMachine(self.cluster, "podman")
             try:
-                shutil.copy("/bin/busybox", machine.project)
+                copy_programs(machine.project / "programs")
                 (machine.home / "registries.conf").write_text(f'[[registry]]\nlocation = "{REGISTRY}"\ninsecure = true\n')
                 machine.write({"compose.yaml": SHOP.replace("REPOSITORY", f"restic:{self.repository}"), "Dockerfile": DOCKERFILE,
                                "orders": ORDERS, "password": "swordfish", "keys": f"RESTIC_PASSWORD={PASSWORD}\n"})
                 machine.cli("deploy", "--timeout", "7m")
             finally:
                 machine.close()
+            with self.checkout({"compose.yaml": BLOG, ".env": "PASSWORD=only-in-the-checkout\n"}) as folder:
+                self.command("deploy", "-f", f"{folder}/compose.yaml", "--timeout", "7m")
         self.curl("/wp-admin/install.php?step=2", *BLOG_HOST, "-d",
                   "weblog_title=Test&user_name=admin&admin_password=pw&admin_password2=pw&admin_email=admin@blog.test")
 
@@ -118,7 +130,7 @@ class RealSites(LostClusterCase):
             self.write("first")
             self.await_saved()
         with self.boxes():
-            print(self.recover("--yes"))
+            self.recover("--yes")
             self.assert_reads("first")
             self.write("second")
             self.await_saved()
