@@ -67,8 +67,8 @@ ORDERS = """#!/busybox sh
 export PGPASSWORD="$(/busybox cat /run/secrets/password)" PGHOST=postgres PGUSER=postgres
 test "$HTTP_X_PASSWORD" = "$PGPASSWORD" || { printf 'Status: 403\\r\\n\\r\\n'; exit; }
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
-/psql -qAt -c "create table if not exists orders (item text)" -c "insert into orders select nullif('$QUERY_STRING', '')" \\
-  -c "select item from orders where item is not null order by 1"
+/psql -qAt -c "set client_min_messages=error" -c "create table if not exists orders (item text)" -c "insert into orders select nullif('$QUERY_STRING', '')" \\
+  -c "select item from orders where item is not null order by 1" 2>&1
 """
 BLOG_HOST, SHOP_HOST = ("-H", "Host: blog.test"), ("-H", "Host: shop.test")
 
@@ -113,7 +113,7 @@ class RealSites(LostClusterCase):
         nonce = self.curl("/wp-admin/admin-ajax.php?action=rest-nonce", *session)
         self.curl("/?rest_route=/wp/v2/media", *session, "-H", f"X-WP-Nonce: {nonce}", "-H", "Content-Type: text/plain",
                   "-H", f"Content-Disposition: attachment; filename={name}.txt", "--data-binary", name)
-        self.curl(f"/cgi-bin/orders?{name}", *SHOP_HOST, "-H", "X-Password: swordfish")
+        self.assertIn(name, self.curl(f"/cgi-bin/orders?{name}", *SHOP_HOST, "-H", "X-Password: swordfish").split())
         for volume in ("blog_site", "blog_data", "shop_data"):
             self.command("backup", "now", volume, "--yes")
 
