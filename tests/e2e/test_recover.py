@@ -163,7 +163,7 @@ class Recover(LostClusterCase):
             self.assertIn("backup of the cluster", self.command("secret", "rm", "store", code=1))
         with self.boxes():
             said = self.recover("--yes", code=1)
-            self.assertRegex(said, "not back +the volume parts_scratch: it had no backup")
+            self.assertRegex(said, "not back +the volume parts_scratch: no backup of it")
             self.assertRegex(said, "not back +the stack parts: .*No box has node.labels.disk == ssd, which pinned needs")
             self.command("nodes", "label", self.cluster.nodes[0].name, "disk=ssd")
             self.cluster.wait(lambda: self.cluster.healthy("pinned"), PATIENCE, "the service has a box again")

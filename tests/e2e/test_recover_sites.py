@@ -67,7 +67,7 @@ ORDERS = """#!/busybox sh
 export PGPASSWORD="$(/busybox cat /run/secrets/password)" PGHOST=postgres PGUSER=postgres
 test "$HTTP_X_PASSWORD" = "$PGPASSWORD" || { printf 'Status: 403\\r\\n\\r\\n'; exit; }
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
-/psql -qAt -c "set client_min_messages=error" -c "create table if not exists orders (item text)" -c "insert into orders select nullif('$QUERY_STRING', '')" \\
+/bin/psql -qAt -c "set client_min_messages=error" -c "create table if not exists orders (item text)" -c "insert into orders select nullif('$QUERY_STRING', '')" \\
   -c "select item from orders where item is not null order by 1" 2>&1
 """
 BLOG_HOST, SHOP_HOST = ("-H", "Host: blog.test"), ("-H", "Host: shop.test")
@@ -77,8 +77,9 @@ def copy_programs(root: pathlib.Path) -> None:
     for library in re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", PSQL], text=True)):
         (root / library[1:]).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(library, root / library[1:])
-    for program in ("/bin/busybox", PSQL):
-        shutil.copy(program, root)
+    (root / "bin").mkdir()
+    shutil.copy(PSQL, root / "bin")
+    shutil.copy("/bin/busybox", root)
 
 
 @long_only

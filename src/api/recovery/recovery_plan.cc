@@ -13,11 +13,13 @@
 #include "api/recovery/saved_json.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
+#include "base/text.h"
 #include "core/backup/restic_place.h"
 #include "core/intent/keys.h"
 #include "core/intent/numbers.h"
 #include "core/model/host_paths.h"
 #include "core/model/mounts.h"
+#include "core/model/numbered.h"
 
 namespace hs {
 namespace {
@@ -31,6 +33,18 @@ bool HasAllVariables(const std::string& repository, const std::string& secret, c
   return saved && given && std::ranges::all_of(*given, [&](const std::string& variable) {
            return std::ranges::count(*saved, variable) > 0;
          });
+}
+
+// The secret may also have the credentials of another kind of store.
+std::string WithOtherCredentials(const std::string& repository, const std::string& secret,
+                                 const std::string& keys) {
+  std::string text;
+  for (const std::string_view line : Split(secret, '\n')) {
+    std::string_view name = Trim(line.substr(0, line.find('=')));
+    if (name.starts_with("export ")) name = Trim(name.substr(name.find(' ')));
+    if (!name.empty() && !IsVariableOfRepository(repository, Upper(name))) text.append(line).append("\n");
+  }
+  return text + keys;
 }
 
 class RecoveryWriter {
@@ -99,11 +113,28 @@ Result<RecoveryRecord> RecordOfRequest(const NodeView& view, const json::object&
 
 }  // namespace
 
+std::string LossOfVolume(const std::string& volume, const std::vector<ServiceSpec>& services) {
+  const std::string subject = "the volume " + volume;
+  for (const ServiceSpec& service : services) {
+    for (const Mount& mount : service.mounts) {
+      if (mount.kind != MountKind::kVolume || !FitsSlot(mount.source, volume)) continue;
+      if (!mount.content) return subject + ": no backup of it outside the cluster is known";
+      return fmt::format(
+          "what {} wrote to {}, which gets only the deployed files: mount it with :ro, or give it x-copies",
+          service.name, subject);
+    }
+  }
+  return subject + ": no deployed service uses it. If it has backups, a deploy of its stack restores it";
+}
+
 std::vector<std::string> NotCoveredBy(const SavedCluster& saved) {
+  std::vector<ServiceSpec> services;
+  for (const SavedStack& stack : saved.stacks)
+    std::ranges::copy(stack.spec.services, std::back_inserter(services));
   std::vector<std::string> sentences;
   for (const FormerVolume& volume : saved.volumes) {
     if (volume.source == FormerVolume::Source::kNone)
-      sentences.push_back("the volume " + volume.name + ": no backup of it outside the cluster is known");
+      sentences.push_back(LossOfVolume(volume.name, services));
   }
   sentences.insert(sentences.end(), saved.left_out.begin(), saved.left_out.end());
   return sentences;
@@ -132,7 +163,7 @@ std::vector<std::string> AdaptToRepository(SavedCluster& saved, const std::strin
   }
   for (SecretDoc& secret : saved.secrets) {
     if (!secrets.contains(secret.name) || HasAllVariables(repository, secret.sealed, keys)) continue;
-    secret.sealed = keys;
+    secret.sealed = WithOtherCredentials(repository, secret.sealed, keys);
     changes.push_back("the secret " + secret.name + " gets the credentials that you gave, since they differ");
   }
   return changes;

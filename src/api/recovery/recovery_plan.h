@@ -16,6 +16,8 @@
 
 namespace hs {
 
+// Returns the sentence on a volume without a backup, or one that none of the services mounts.
+std::string LossOfVolume(const std::string& volume, const std::vector<ServiceSpec>& services);
 // Returns one sentence for each piece of data that the backup would not bring back.
 std::vector<std::string> NotCoveredBy(const SavedCluster& saved);
 

@@ -62,50 +62,69 @@ void ReportOnStack(const NodeView& view, const std::string& name, RecoveryReport
   }
 }
 
+void ReportOnRestore(const NodeView& view, const Document& place, const std::vector<ServiceSpec>& users,
+                     RecoveryReport& report) {
+  const auto& volume = std::get<VolumeDoc>(place.body);
+  const PendingRestore restore = LastFailureOfRestore(view, volume.name, place.stamp);
+  if (!restore.failure.empty()) {
+    const auto names_it = [&](const std::string& sentence) { return sentence.ends_with(restore.failure); };
+    if (std::ranges::any_of(report.missing, names_it)) return;
+    return (restore.is_stuck ? report.missing : report.waiting).push_back(restore.failure);
+  }
+  // A dump is loaded only once its service runs, which may never happen.
+  const auto runs = [&](const ServiceSpec& user) {
+    return std::ranges::any_of(ReplicasOf(view, user.name), [](const ReplicaRow& row) {
+      return row.status->state == ReplicaState::kRunning;
+    });
+  };
+  const bool goes_on = volume.state == VolumeState::kComing || std::ranges::any_of(users, runs);
+  (goes_on ? report.restoring : report.waiting).push_back("the volume " + volume.name + " is being restored");
+}
+
 void ReportOnVolume(const NodeView& view, const FormerVolume& former, RecoveryReport& report) {
   const std::string subject = "the volume " + former.name;
-  std::vector<std::string> users;
-  bool is_needed_now = false, has_replica = false;
+  std::vector<ServiceSpec> users;
+  bool starts_soon = false;
   for (const DesiredService& service : view.services) {
     if (!MountsVolume(service.spec, former.name)) continue;
-    users.push_back(service.spec.name);
-    is_needed_now = is_needed_now || (service.replicas > 0 && !service.spec.cron);
-    has_replica =
-        has_replica || std::ranges::any_of(ReplicasOf(view, service.spec.name), [](const ReplicaRow& row) {
-          return row.status->state == ReplicaState::kRunning;
-        });
+    users.push_back(service.spec);
+    starts_soon =
+        starts_soon || (service.replicas > 0 && !service.spec.cron && ShortageOf(view, service) == nullptr);
   }
   const Document* place = DocumentAt(view, VolumeKey(former.name));
   const auto* volume = place == nullptr ? nullptr : std::get_if<VolumeDoc>(&place->body);
   const auto source = SourceIn(DocumentAt(view, VolumeKey(SourceNoteOf(former.name))));
   if (volume != nullptr && volume->state != VolumeState::kHere) {
-    const PendingRestore restore = LastFailureOfRestore(view, former.name, place->stamp);
-    // A dump is loaded only once its service runs, which may never happen.
-    const bool goes_on = restore.failure.empty() && (volume->state == VolumeState::kComing || has_replica);
-    (goes_on            ? report.restoring
-     : restore.is_stuck ? report.missing
-                        : report.waiting)
-        .push_back(restore.failure.empty() ? subject + " is being restored" : restore.failure);
+    ReportOnRestore(view, *place, users, report);
   } else if (volume != nullptr && source && source->start == LifeStart::kRestored) {
     report.back.push_back(subject + " is restored from its backup of " + WhenText(source->backup_ms));
   } else if (volume != nullptr && source && source->start == LifeStart::kImported) {
     report.back.push_back(subject + " was imported");
   } else if (former.source == FormerVolume::Source::kDeployedFiles && !users.empty()) {
     report.back.push_back(subject + " has the files of its last deploy, as before");
-  } else if (former.source == FormerVolume::Source::kNone && (volume != nullptr || !is_needed_now)) {
-    report.missing.push_back(subject + ": it had no backup outside the cluster");
-  } else if (users.empty()) {
-    report.missing.push_back(subject + ": no deployed service uses it");
+  } else if (users.empty() ||
+             (former.source == FormerVolume::Source::kNone && (volume != nullptr || !starts_soon))) {
+    report.missing.push_back(LossOfVolume(former.name, users));
   } else if (volume != nullptr) {
     report.missing.push_back(fmt::format(
         "{}: it was not restored from its backup: see homeostat backup ls {}", subject, former.name));
-  } else if (!is_needed_now) {
-    report.remarks.push_back(fmt::format("{} is restored when {} starts", subject, users.front()));
   } else {
-    const bool is_short = std::ranges::any_of(users, [&](const std::string& user) {
-      return ShortageOf(view, *FindService(view, user)) != nullptr;
-    });
-    (is_short ? report.missing : report.waiting).push_back(subject + ": no box has started " + users.front());
+    (starts_soon ? report.waiting : report.missing)
+        .push_back(fmt::format("{}: it is restored only when {} starts", subject, users.front().name));
+  }
+}
+
+// Until then, a further recovery would take the lost cluster's configuration.
+void ReportOnOwnBackup(const NodeView& view, const RecoveryRecord& record, RecoveryReport& report) {
+  const auto order = ClusterBackupOrderOf(view);
+  const auto state = TypedNote<ClusterBackupState>::Read(DocumentAt(view, ClusterBackupStateNote().Key()));
+  if (!order && !record.finished) {
+    report.missing.emplace_back(
+        "the backup of the cluster: it is turned on when recover has deployed every stack");
+  } else if (order && state && !state->error.empty()) {
+    report.missing.push_back("the backup of the cluster: " + state->error);
+  } else if (order && !state) {
+    report.restoring.emplace_back("the new cluster is being backed up");
   }
 }
 
@@ -143,10 +162,7 @@ RecoveryReport ReportOnRecovery(const NodeView& view, const RecoveryRecord& reco
   for (const FormerVolume& volume : volumes) ReportOnVolume(view, volume, report);
   report.missing.insert(report.missing.end(), record.left_out.begin(), record.left_out.end());
   ReportOnDoors(view, record, report);
-  if (IsDrill(view)) ReportOnDrill(view, report);
-  if (!record.finished && !IsDrill(view) && !ClusterBackupOrderOf(view))
-    report.missing.emplace_back(
-        "the backup of the cluster: it is turned on when recover has deployed every stack");
+  IsDrill(view) ? ReportOnDrill(view, report) : ReportOnOwnBackup(view, record, report);
   return report;
 }
 

@@ -18,7 +18,7 @@ struct RecoveryReport {
   std::vector<std::string> restoring;  // Data is being transferred, which may take any time.
   std::vector<std::string> waiting;    // It may still come back by itself.
   std::vector<std::string> missing;    // It needs a person.
-  std::vector<std::string> remarks;  // It was not running in the lost cluster, or a drill does not start it.
+  std::vector<std::string> remarks;    // A drill does not start it, and that is no fault.
 };
 RecoveryReport ReportOnRecovery(const NodeView& view, const RecoveryRecord& record);
 

@@ -19,7 +19,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 constexpr const char* kRepository = "restic:b2:backups";
-constexpr const char* kKeys = "RESTIC_PASSWORD=horse\nB2_ACCOUNT_KEY=old\n";
+constexpr const char* kKeys = "RESTIC_PASSWORD=horse\nB2_ACCOUNT_KEY=old\nAWS_REGION=other\n";
 
 struct PaperCluster {
   Documents documents;
@@ -164,6 +164,56 @@ TEST_F(Recovering, AVersionThatHasNotRunDoesNotReplaceTheOneThatRuns) {
   EXPECT_EQ(Saved().stacks.front().spec, Shop("2"));
 }
 
+TEST_F(Recovering, AMigrationThatFailedDoesNotReplaceTheOneThatCompleted) {
+  StackSpec shop = Shop("1");
+  shop.services.insert(shop.services.begin() + 2, TestService("migrate", 1));
+  old_.Deploy(shop);
+  old_.Apply({{DoneKey("migrate"), DoneDoc{"migrate", old_.Service("migrate").hash}}});
+  StackSpec broken = shop;
+  broken.services[2].command = {"false"};
+  old_.Deploy(broken);
+  EXPECT_EQ(Saved().stacks.front().spec, shop);
+}
+
+TEST_F(Recovering, ServicesWithDifferentValuesOfASecretAreReported) {
+  StackSpec shop = Shop("1");
+  shop.services[0].mounts.push_back(shop.services[2].mounts.front());
+  old_.Deploy(shop);
+  old_.RollOut();
+  EXPECT_THAT(Saved().left_out, IsEmpty());
+  old_.Deploy(shop, {{"word", "the second", Digest{{2}}}});
+  old_.running.insert(old_.Service("db").hash);
+  EXPECT_THAT(Saved().left_out, ElementsAre(HasSubstr("the new value of the secret word")));
+}
+
+TEST_F(Recovering, ABackupCountsOnlyAtThePresentDestination) {
+  EXPECT_THAT(NotCoveredBy(Saved()), IsEmpty());
+  StackSpec shop = Shop("1");
+  shop.services[0].copies[0].outside = "/mnt/missing";
+  old_.Deploy(shop);
+  EXPECT_THAT(NotCoveredBy(Saved()), ElementsAre(HasSubstr("shop_data: no backup")));
+  NoteBackup("two");
+  EXPECT_THAT(NotCoveredBy(Saved()), IsEmpty());
+  old_.Apply(RemoveStackWrites(old_.documents, "shop"));
+  EXPECT_THAT(NotCoveredBy(Saved()), ElementsAre(HasSubstr("no deployed service uses it")));
+}
+
+TEST_F(Recovering, TheVolumeOfAStoppedServiceIsNotBack) {
+  old_.Apply({{ScaleKey("db"), ScaleOverride{"db", 0}}, StopNote("shop", "db").Write({})});
+  ASSERT_EQ(new_.Recover(Saved(), "drill=1"), 200);
+  new_.RollOut();
+  EXPECT_THAT(new_.Report().missing, ElementsAre(HasSubstr("shop_data: it is restored only when db starts")));
+}
+
+TEST_F(Recovering, RemovingAVolumeThatWasNotRestoredEndsTheWaitForItsBackup) {
+  ASSERT_EQ(new_.Recover(Saved()), 200);
+  new_.Apply({{VolumeKey("shop_data"),
+               VolumeDoc{.name = "shop_data", .box = TestNode(1), .state = VolumeState::kComing}}});
+  new_.Apply(RemoveStackWrites(new_.documents, "shop"));
+  new_.Apply(std::get<WriteCommand>(Ask(new_.View(), "DELETE", "/v1/volumes/shop_data")).documents);
+  EXPECT_TRUE(new_.documents.contains(VolumeKey(LifeNoteOf("shop_data"))));
+}
+
 TEST_F(Recovering, ARepeatedRecoveryUndoesNoCommand) {
   ASSERT_EQ(new_.Recover(Saved(), "drill=0", false), 200);
   EXPECT_FALSE(ClusterBackupOrderNote().In(new_.documents)) << "a part must not replace the whole backup";
@@ -216,7 +266,7 @@ TEST_F(Recovering, AMovedRepositoryAndNewCredentialsReplaceTheSavedOnes) {
   EXPECT_EQ(AdaptToRepository(saved, "restic:b2:copy", keys).size(), 2U);
   ASSERT_EQ(new_.Recover(saved), 200);
   EXPECT_EQ(new_.Service("db").spec.copies.front().outside, "restic:b2:copy");
-  EXPECT_EQ(FindSecret(new_.documents, "store")->sealed, keys);
+  EXPECT_EQ(FindSecret(new_.documents, "store")->sealed, "AWS_REGION=other\n" + keys);
 }
 
 // Every later release must read these bytes.

@@ -414,7 +414,7 @@ ApiResult DeleteVolume(const RouteCall& call) {
   // Its backups stay, and must not count for the next volume of this name.
   const auto exists = [&](const std::string& note) { return FindVolume(call.view, note) != nullptr; };
   if (exists(BackupNoteOf(name)) || exists(GoodBackupNoteOf(name)) || exists(LifeNoteOf(name)) ||
-      !users.asked.empty()) {
+      !users.asked.empty() || HasLive(call.view, FormerVolumeNote(name).Key())) {
     for (const VolumeDoc& note : NotesOfNewLife(name, box, {LifeStart::kMade}))
       command.documents.emplace_back(VolumeKey(note.name), note);
   }

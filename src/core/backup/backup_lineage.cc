@@ -110,11 +110,19 @@ Result<std::vector<Backup>> BackupLineage::ForRecoveredVolume(const FormerVolume
         Reaction::kRetryLater,
         "the destination has no backups of " + former.name +
             ", although the lost cluster had stored some there. Check `to` in x-copies. To start with an "
-            "empty volume, stop the service and run homeostat volume rm " +
-            former.name);
+            "empty volume, remove the stack, run homeostat volume rm " +
+            former.name + ", and deploy again");
   const LifeStart start = former.life_source_ms != 0 ? LifeStart::kRestored : LifeStart::kImported;
-  const BackupOwner lost{former.cluster, {former.life_since_ms, start, former.life_source_ms}, owner_.now_ms};
-  return BackupLineage(lost, listed_).ForLostVolume(former.name);
+  const BackupLineage lost(
+      {former.cluster, {former.life_since_ms, start, former.life_source_ms}, owner_.now_ms}, listed_);
+  Result<std::vector<Backup>> usable = lost.ForLostVolume(former.name);
+  if (!usable || usable->empty()) return usable;
+  // That cluster may be a spare one, or may have replaced the lost one without a backup of its own configuration.
+  const Backup& newest = LatestDated(listed_);
+  if (lost.MakerOf(newest) == former.cluster || lost.IsCurrent(newest) || newest.at_ms < lost.life().since_ms)
+    return usable;
+  return AskForBackup(former.name, "the lost cluster's newest backup is " + LatestDated(*usable).name +
+                                       ", but another cluster has made a newer one, " + newest.name);
 }
 
 Result<std::vector<Backup>> BackupLineage::ForNewVolume(const std::string& volume) const {

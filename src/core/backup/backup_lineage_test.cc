@@ -103,10 +103,12 @@ TEST_F(Lineages, ARecoveredClusterTakesWhatTheLostOneWouldHaveRestored) {
   EXPECT_FALSE(chosen()) << "an empty destination must not become an empty volume";
   PlantOutside(1, "aa");
   PlantOutside(2, "bb");
-  PlantOutside(3, "dd");
   EXPECT_EQ(Dates(chosen().value()), Minutes{2});
+  PlantOutside(3, "dd");
+  EXPECT_FALSE(chosen()) << "another cluster may have gone on with the data";
   owner.former = FormerVolume{"data", "ee", FormerVolume::Source::kBackup, At(4), At(1)};
-  EXPECT_EQ(Dates(chosen().value()), Minutes{1}) << "it was lost before its own first backup";
+  EXPECT_EQ(Dates(chosen().value()), Minutes{1})
+      << "it chose that one, and was lost before its own first backup";
   outside_.clear();
   owner.life = {At(5), LifeStart::kMade};
   EXPECT_EQ(Dates(chosen().value()), Minutes{}) << "after volume rm";

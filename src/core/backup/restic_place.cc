@@ -17,18 +17,19 @@ constexpr WallMs kInitStartMs = 5'000;
 
 struct ResticBackend {
   std::string_view prefix;
-  bool uses_box = false;  // its folders, or the ssh keys of root
+  bool uses_box = false;           // its folders, or the ssh keys of root
+  std::string_view families = {};  // the first words of its variables' names
   // Without these restic would use the cloud identity of the box. A bar separates alternatives.
   std::string_view required = {};
 };
 constexpr ResticBackend kResticBackends[] = {
     {"/", true},
     {"sftp:", true},
-    {"s3:", false, "AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY"},
-    {"azure:", false, "AZURE_ACCOUNT_KEY|AZURE_ACCOUNT_SAS"},
-    {"gs:", false, "GOOGLE_APPLICATION_CREDENTIALS|GOOGLE_ACCESS_TOKEN"},
-    {"b2:"},
-    {"swift:"},
+    {"s3:", false, "AWS", "AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY"},
+    {"azure:", false, "AZURE", "AZURE_ACCOUNT_KEY|AZURE_ACCOUNT_SAS"},
+    {"gs:", false, "GOOGLE", "GOOGLE_APPLICATION_CREDENTIALS|GOOGLE_ACCESS_TOKEN"},
+    {"b2:", false, "B2"},
+    {"swift:", false, "ST OS"},
     {"rest:http://"},
     {"rest:https://"},
 };
@@ -111,8 +112,12 @@ bool NeedsHostPaths(std::string_view place) {
 
 bool IsSameRepository(std::string_view a, std::string_view b) { return Trim(a, "/") == Trim(b, "/"); }
 
-bool IsResticVariable(std::string_view name) {
-  return NamesVariable(kPlainResticVariables, name) || NamesVariable(kResticPathVariables, name);
+bool IsVariableOfRepository(std::string_view place, std::string_view name) {
+  const ResticBackend* backend = ResticBackendOf(place);
+  const bool is_allowed =
+      NamesVariable(kPlainResticVariables, name) || NamesVariable(kResticPathVariables, name);
+  const std::string_view family = name.substr(0, name.find('_'));
+  return backend != nullptr && is_allowed && (family == "RESTIC" || NamesVariable(backend->families, family));
 }
 
 Result<std::vector<std::string>> ResticVariables(std::string_view place, std::string_view secret,

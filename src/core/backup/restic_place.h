@@ -30,8 +30,8 @@ Result<void> CheckResticPlace(std::string_view place);
 // Returns whether the repository is a folder of the box, or is opened with the box's ssh keys.
 bool NeedsHostPaths(std::string_view place);
 bool IsSameRepository(std::string_view a, std::string_view b);
-// Returns whether a secret may set this environment variable.
-bool IsResticVariable(std::string_view name);
+// Returns whether a secret may set this environment variable, and restic reads it for this kind of repository.
+bool IsVariableOfRepository(std::string_view place, std::string_view name);
 
 // Returns restic's environment as NAME=VALUE: the repository, and each line of the secret. Error messages
 // never contain a value.

@@ -27,7 +27,7 @@ class ClusterSelector {
     saved_.cluster = in_.cluster;
     saved_.order = ClusterBackupOrderNote().In(in_.documents).value_or(ClusterBackupOrder{});
     Count(At(ClusterBackupOrderNote().Key()));
-    for (const auto& [name, revisions] : RevisionsOf(in_.documents)) AddStack(revisions);
+    for (const auto& [name, revisions] : revisions_) AddStack(revisions);
     for (const auto& [key, document] : DocumentsUnder(in_.documents, "quota/")) AddSetting(document);
     for (const auto& [key, document] : DocumentsUnder(in_.documents, "scale/")) AddSetting(document);
     for (const DesiredService& service : in_.services) AddStateOf(service);
@@ -54,41 +54,62 @@ class ClusterSelector {
     Count(document);
   }
 
-  // Returns the newest revision with a version of the service that runs, or that a rollback has chosen.
+  const std::vector<ServiceSpec>& VersionsIn(const Revision& revision) {
+    const auto [versions, is_new] = versions_.try_emplace(revision.document);
+    if (is_new) versions->second = VersionsOf(in_.documents, revision);
+    return versions->second;
+  }
+
+  // A cron job is saved as deployed, since its next run may be a month away.
+  bool IsProven(const ServiceSpec& version) const {
+    if (version.cron) return true;
+    const Document* document = At(DoneKey(version.name));
+    const auto* done = document == nullptr ? nullptr : std::get_if<DoneDoc>(&document->body);
+    return in_.running.contains(HashOf(version)) || (done != nullptr && done->spec == HashOf(version));
+  }
+
+  // Returns the newest revision with a version of the service that is proven, or that a rollback has chosen.
   const Revision& RevisionThatRuns(const std::vector<Revision>& revisions, const std::string& service) {
     SpecHash rolled_back_to;
     for (const DesiredService& wanted : in_.services) {
       if (StoredNameOf(wanted.spec) == service && !wanted.fallback.empty()) rolled_back_to = wanted.hash;
     }
+    const auto runs = [&](const ServiceSpec& spec) {
+      if (StoredNameOf(spec) != service) return false;
+      return rolled_back_to != SpecHash{} ? HashOf(spec) == rolled_back_to : IsProven(spec);
+    };
     for (const Revision& revision : revisions) {
-      const auto [versions, is_new] = versions_.try_emplace(revision.document);
-      if (is_new) versions->second = VersionsOf(in_.documents, revision);
-      const auto runs = [&](const ServiceSpec& spec) {
-        if (StoredNameOf(spec) != service) return false;
-        return rolled_back_to != SpecHash{} ? HashOf(spec) == rolled_back_to
-                                            : in_.running.contains(HashOf(spec));
-      };
-      if (std::ranges::any_of(versions->second, runs)) return revision;
+      if (std::ranges::any_of(VersionsIn(revision), runs)) return revision;
     }
     return revisions.front();
+  }
+
+  // A revision has one value of each secret. `marks` has those that the stack's other services use.
+  void AddSecretsOf(const ServiceSpec& service, const Revision& chosen, const Revision& newest,
+                    std::map<std::string, Digest>& marks) {
+    for (const Mount& mount : service.mounts) {
+      const std::string& name = SecretOf(mount);
+      const SecretDoc* used = name.empty() ? nullptr : SecretOfRevision(in_.documents, chosen.id(), name);
+      if (used == nullptr) continue;
+      if (marks.try_emplace(name, used->mark).first->second != used->mark)
+        left_out_.insert("the new value of the secret " + name + " in the stack " + newest.spec().name +
+                         ": its rollout had not finished, so all services get the earlier value");
+      const SecretDoc own = BroughtBy(newest.id(), Unkept(*used));
+      if (IsNote(used->name) && std::ranges::count(saved_.secrets, own.name, &SecretDoc::name) == 0)
+        saved_.secrets.push_back(own);
+    }
   }
 
   void AddStack(const std::vector<Revision>& revisions) {
     const Revision& newest = revisions.front();
     SavedStack& stack = saved_.stacks.emplace_back(SavedStack{newest.spec(), newest.number});
     Count(newest.document);
+    std::map<std::string, Digest> marks;
     for (ServiceSpec& service : stack.spec.services) {
       const Revision& chosen = RevisionThatRuns(revisions, service.name);
       service = *std::ranges::find(chosen.spec().services, service.name, &ServiceSpec::name);
       Count(chosen.number);
-      for (const Mount& mount : service.mounts) {
-        const SecretDoc* kept =
-            SecretOf(mount).empty() ? nullptr : KeptSecret(in_.documents, chosen.id(), SecretOf(mount));
-        if (kept == nullptr) continue;
-        const SecretDoc own = BroughtBy(newest.id(), Unkept(*kept));
-        if (std::ranges::count(saved_.secrets, own.name, &SecretDoc::name) == 0)
-          saved_.secrets.push_back(own);
-      }
+      AddSecretsOf(service, chosen, newest, marks);
     }
     const std::string& name = stack.spec.name;
     for (const std::string& key :
@@ -125,17 +146,32 @@ class ClusterSelector {
     if (service.spec.http) saved_.door_ports.assign(in_.door_ports.begin(), in_.door_ports.end());
   }
 
-  FormerVolume::Source SourceOf(const std::string& volume) const {
-    const auto is_outside = [&](const BackupPlan& plan) {
-      return plan.volume == volume && !plan.outside.empty();
+  // Returns when the stack was first deployed with this destination, or zero if no kept revision has another.
+  Stamp DestinationSince(const std::string& stack, const BackupPlan& plan) {
+    const auto has_destination = [&](const ServiceSpec& spec) {
+      return std::ranges::any_of(spec.copies, [&](const BackupPlan& other) {
+        return other.volume == plan.volume && other.outside == plan.outside;
+      });
     };
-    const auto backs_up = [&](const DesiredService& service) {
-      return std::ranges::any_of(service.spec.copies, is_outside);
-    };
-    if (std::ranges::any_of(in_.services, backs_up)) {
-      const VolumeDoc* good = FindVolume(in_.documents, GoodBackupNoteOf(volume));
-      const bool has_backup = (good != nullptr && !good->copy.empty()) ||
-                              LifeIn(At(VolumeKey(LifeNoteOf(volume)))).source_ms != 0;
+    Stamp since;
+    for (const Revision& revision : revisions_.at(stack)) {
+      if (std::ranges::none_of(VersionsIn(revision), has_destination)) return since;
+      const Document& document = *revision.document;
+      since = document.seen == Stamp{} ? document.stamp : std::min(document.stamp, document.seen);
+    }
+    return {};
+  }
+
+  FormerVolume::Source SourceOf(const std::string& volume) {
+    for (const DesiredService& service : in_.services) {
+      const auto plan = std::ranges::find(service.spec.copies, volume, &BackupPlan::volume);
+      if (plan == service.spec.copies.end() || plan->outside.empty()) continue;
+      const Stamp since = DestinationSince(service.stack, *plan);
+      const Document* good = At(VolumeKey(GoodBackupNoteOf(volume)));
+      const Document* life = At(VolumeKey(LifeNoteOf(volume)));
+      const auto* note = good == nullptr ? nullptr : std::get_if<VolumeDoc>(&good->body);
+      const bool has_backup = (note != nullptr && !note->copy.empty() && good->stamp > since) ||
+                              (LifeIn(life).source_ms != 0 && life->stamp > since);
       return has_backup ? FormerVolume::Source::kBackup : FormerVolume::Source::kNone;
     }
     const VolumeDoc* folder = ValidFolderNote(At(VolumeKey(volume)), At(VolumeKey(FolderNoteOf(volume))));
@@ -168,29 +204,30 @@ class ClusterSelector {
   }
 
   void AddLeftOut() {
-    std::set<std::string> sentences;
     const std::vector<PathRecord> paths = PathRecords(in_.documents);
     for (const DesiredService& service : in_.services) {
       for (const DataPlace& place : PlacesOfService(service.spec)) {
         const auto was_written = [&](const PathRecord& record) { return record.path == place.Name(); };
         if (place.writes && place.kind == PlaceKind::kBoxPath && std::ranges::any_of(paths, was_written))
-          sentences.insert("the files that " + StoredNameOf(service.spec) + " wrote to the host path " +
+          left_out_.insert("the files that " + StoredNameOf(service.spec) + " wrote to the host path " +
                            place.Name() + ": host paths have no backups");
         if (place.writes && place.kind == PlaceKind::kVolume && service.spec.global)
-          sentences.insert("the volume " + place.Name() + " of the global service " + service.spec.name +
+          left_out_.insert("the volume " + place.Name() + " of the global service " + service.spec.name +
                            ": each box had its own");
       }
     }
     if (FindSecret(in_.documents, kBackingSecret) != nullptr)
-      sentences.insert("the objects in the backing store: attach it again with homeostat data backing set");
-    saved_.left_out.assign(sentences.begin(), sentences.end());
-    for (const std::string& sentence : sentences) Count(Hash64(sentence));
+      left_out_.insert("the objects in the backing store: attach it again with homeostat data backing set");
+    saved_.left_out.assign(left_out_.begin(), left_out_.end());
+    for (const std::string& sentence : left_out_) Count(Hash64(sentence));
   }
 
   const SelectionInput& in_;
+  const std::map<std::string, std::vector<Revision>> revisions_ = RevisionsOf(in_.documents);
   const std::vector<PoolSpec> pools_ = TypedNote<PoolSpec>::All(in_.documents);
   std::map<const Document*, std::vector<ServiceSpec>>
       versions_;  // only looked up, so its order does not matter
+  std::set<std::string> left_out_;
   SavedCluster saved_;
   std::uint64_t fingerprint_ = 0;
 };

@@ -2,7 +2,7 @@
 //
 // Invariants:
 //  1. A service is saved in the version that runs. A new version replaces it only once a replica of it has been
-//     healthy, or no earlier version runs. So a failed deploy does not spoil the backup.
+//     healthy or has completed, or no earlier version runs. So a failed deploy does not spoil the backup.
 //  2. The fingerprint changes whenever the content does, and not with measurements, backups of volumes or moves.
 #pragma once
 

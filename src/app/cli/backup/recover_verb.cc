@@ -117,6 +117,7 @@ class Recovery {
   // `begun_from` is the cluster of an interrupted recovery, or empty.
   void Deploy(const std::string& begun_from, const StartAgent& start_agent) {
     const RecoverySource source(flags_.repository, flags_.keys);
+    Tell("reading " + flags_.repository + "\n");
     const ClusterSnapshot snapshot = source.Choose(flags_.snapshot, begun_from);
     SavedCluster saved = source.Read(snapshot);
     Tell(DescribeBackup(snapshot, saved, flags_.drill));
@@ -196,7 +197,7 @@ class Recovery {
         "note        API tokens, S3 keys, labels of boxes and objects of 'homeostat data' are in no backup");
     for (const json::value& sentence : missing) PrintLine("not back    " + TextOf(sentence));
     if (!missing.empty())
-      throw CliError("not everything came back. The cluster keeps retrying; this command checks it again");
+      throw CliError("not everything came back. After you have fixed a cause, this command checks again");
     PrintLine(flags_.drill ? "the drill passed: every stack and volume came back"
                            : "the cluster is recovered. Point your DNS names at its boxes");
   }

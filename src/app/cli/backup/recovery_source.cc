@@ -30,7 +30,7 @@ std::string ReadKeysFile(const std::string& path) {
   return *std::move(text);
 }
 
-std::string ResticKeysFrom(const std::string& file) {
+std::string ResticKeysFrom(const std::string& repository, const std::string& file) {
   if (!file.empty()) return ReadKeysFile(file);
   Environment variables = ProcessEnvironment();
   if (const std::string path = variables["RESTIC_PASSWORD_FILE"]; !path.empty())
@@ -43,7 +43,8 @@ std::string ResticKeysFrom(const std::string& file) {
   }
   std::string keys;
   for (const auto& [name, value] : variables) {
-    if (IsResticVariable(name) && !value.empty()) keys += fmt::format("{}=\"{}\"\n", name, value);
+    if (IsVariableOfRepository(repository, name) && !value.empty())
+      keys += fmt::format("{}=\"{}\"\n", name, value);
   }
   return keys;
 }
@@ -70,7 +71,7 @@ std::string WhenAndAge(WallMs at_ms) {
 }
 
 RecoverySource::RecoverySource(std::string repository, const std::string& keys_file)
-    : repository_(std::move(repository)), keys_(ResticKeysFrom(keys_file)) {
+    : repository_(std::move(repository)), keys_(ResticKeysFrom(repository_, keys_file)) {
   auto variables = ResticVariables(repository_, keys_, true);
   if (!variables)
     throw CliError(
@@ -81,6 +82,8 @@ RecoverySource::RecoverySource(std::string repository, const std::string& keys_f
 }
 
 CliError RecoverySource::Failure(const Error& error) const {
+  if (error.reaction == Reaction::kReconnect)
+    return CliError(repository_ + " does not answer: check its address");
   return CliError(repository_ + " cannot be read: " + RevealQuotes(error.message));
 }
 
