@@ -88,7 +88,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--megabytes", type=int, default=1000)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--binary", help="default: the release build")
+    parser.add_argument("--binary", type=os.path.abspath, help="default: the release build")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     os.environ["RESTIC_PASSWORD"] = "bench"
