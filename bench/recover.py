@@ -72,8 +72,8 @@ def by_recover(folder: pathlib.Path, binary: str | None) -> float:
     with new_box(binary) as cluster:
         os.sync()
         began = time.monotonic()
-        with subprocess.Popen([cluster.binary, "--data", cluster.nodes[0].data, "recover", f"restic:{folder}/repository", "--yes"],
-                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as command:
+        words = [cluster.binary, "--data", cluster.nodes[0].data, "recover", f"restic:{folder}/repository", "--yes"]
+        with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as command:
             cluster.wait(answers, PATIENCE, "the site serves")
             seconds = time.monotonic() - began
         if command.returncode != 0:
@@ -88,7 +88,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--megabytes", type=int, default=1000)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--binary", type=os.path.abspath, help="default: the release build")
+    parser.add_argument("--binary", type=lambda path: str(pathlib.Path(path).resolve()), help="default: the release build")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     os.environ["RESTIC_PASSWORD"] = "bench"

@@ -10,7 +10,9 @@ import sys
 import unittest
 from collections.abc import Iterator
 
+from cluster import ROOT
 from lost_cluster import PASSWORD, SLOW, LostClusterCase
+from pool_machines import Site, needs_sshd, put
 from registry import Registry
 from support import PATIENCE, long_only
 
@@ -69,6 +71,13 @@ services:
     deploy: {{placement: {{constraints: [node.labels.disk == ssd]}}}}
     stop_grace_period: 0s
 volumes: {{scratch: {{}}}}
+"""
+PLAIN = """
+name: plain
+services:
+  web:
+    x-process: {command: [sh, -c, "exec python3 -m http.server $$PORT"]}
+    x-http: {path: /}
 """
 
 
@@ -190,13 +199,37 @@ class Recover(LostClusterCase):
             moved = self.repository.rename(self.top / "moved")
             self.repository.mkdir()
             self.command("quota", "set", "services", "--replicas", "50")
-            self.cluster.wait(lambda: "configuration cannot be backed up" in self.command("status"), PATIENCE, "status says so", every=1)
+            self.cluster.wait(lambda: "configuration cannot be backed up" in self.command("status"), PATIENCE, "status says so",
+                              every=1)
             self.assertEqual(list(self.repository.iterdir()), [], "the disk may only be unmounted")
             shutil.rmtree(self.repository)
             self.repository = moved
         with self.boxes(2):
             self.assertIn("change `to` in its compose file", self.recover("--yes"))
             self.assert_site("welcome", "first")
+
+    @long_only
+    @needs_sshd
+    def test_the_command_starts_a_newly_installed_box_with_the_former_door(self) -> None:
+        site = self.enterContext(Site(standing=0, spare=2))
+        lost, new = site.free
+        config = pathlib.Path(ROOT, "packaging/homeostat.conf").read_text()
+        put(self.top / "keys", f"RESTIC_PASSWORD={PASSWORD}\n")
+        put(self.top / "compose.yaml", PLAIN)
+        steps = [(lost, "systemctl start homeostat"), (lost, "homeostat deploy"), (lost, "homeostat secret create store keys"),
+                 (lost, f"homeostat backup cluster --to restic:{self.repository} --keys store"),
+                 (new, f"homeostat recover restic:{self.repository} --keys keys --yes"), (new, "curl -fsm 20 127.0.0.1:8099")]
+        for machine, settings in ((lost, "door = :8099\nallow-host-paths = yes\n"), (new, "")):
+            machine.write_image(installed=False, config=config + settings)
+            machine.install_archive()
+            machine.power_on()
+            site.cluster.wait(lambda: site.net.run(machine.node.number, "ss", "-Hltn", "sport = 22"), PATIENCE, "sshd listens")
+            for line in (line for where, line in steps if where is machine):
+                done = machine.run("env", "-C", self.top, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "sh", "-c", line)
+                self.assertEqual(done.returncode, 0, f"{line}: {done.stdout}{done.stderr}")
+            machine.power_off()
+        self.assertIn("Directory listing", done.stdout)
+        self.assertTrue((new.disk / "lib/enabled").exists(), "the agent starts at the next boot")
 
 
 if __name__ == "__main__":

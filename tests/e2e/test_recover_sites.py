@@ -67,7 +67,8 @@ ORDERS = """#!/busybox sh
 export PGPASSWORD="$(/busybox cat /run/secrets/password)" PGHOST=postgres PGUSER=postgres
 test "$HTTP_X_PASSWORD" = "$PGPASSWORD" || { printf 'Status: 403\\r\\n\\r\\n'; exit; }
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
-/bin/psql -qAt -c "set client_min_messages=error" -c "create table if not exists orders (item text)" -c "insert into orders select nullif('$QUERY_STRING', '')" \\
+/bin/psql -qAt -c "set client_min_messages=error" -c "create table if not exists orders (item text)" \\
+  -c "insert into orders select nullif('$QUERY_STRING', '')" \\
   -c "select item from orders where item is not null order by 1" 2>&1
 """
 BLOG_HOST, SHOP_HOST = ("-H", "Host: blog.test"), ("-H", "Host: shop.test")
