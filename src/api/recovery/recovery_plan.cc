@@ -41,7 +41,7 @@ std::string WithOtherCredentials(const std::string& repository, const std::strin
   std::string text;
   for (const std::string_view line : Split(secret, '\n')) {
     std::string_view name = Trim(line.substr(0, line.find('=')));
-    if (name.starts_with("export ")) name = Trim(name.substr(name.find(' ')));
+    if (std::string_view rest = name; TakeWord(rest) == "export") name = Trim(rest);
     if (!name.empty() && !IsVariableOfRepository(repository, Upper(name))) text.append(line).append("\n");
   }
   return text + keys;
