@@ -225,7 +225,8 @@ class Recover(LostClusterCase):
             machine.power_on()
             site.cluster.wait(lambda: site.net.run(machine.node.number, "ss", "-Hltn", "sport = 22"), PATIENCE, "sshd listens")
             for line in (line for where, line in steps if where is machine):
-                done = machine.run("env", "-C", self.top, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "sh", "-c", line)
+                done = machine.run("env", "-C", self.top, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
+                                   "sh", "-c", line)
                 self.assertEqual(done.returncode, 0, f"{line}: {done.stdout}{done.stderr}")
             machine.power_off()
         self.assertIn("Directory listing", done.stdout)
