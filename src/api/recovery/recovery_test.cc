@@ -239,7 +239,8 @@ TEST_F(Recovering, ADrillDoesNotActOnTheOutsideEvenAfterADeploy) {
        {AlertTargetNote({"webhook", "ops"}).Key(), PoolNote("burst").Key(), ClusterBackupOrderNote().Key()})
     EXPECT_FALSE(new_.documents.contains(key)) << key;
   new_.Deploy(Shop("2"));
-  EXPECT_EQ(new_.Service("mail").replicas, 0U);
+  EXPECT_TRUE(StopNote("shop", "mail").In(new_.documents));
+  EXPECT_EQ(std::get<ScaleOverride>(new_.documents.at(ScaleKey("mail")).body).replicas, 0U);
   EXPECT_TRUE(new_.Service("web").spec.networks.front().internal);
   EXPECT_EQ(StatusOf(Ask(new_.View(), "PUT", "/v1/cluster-backup", R"({"to":"restic:b2:x","keys":"store"})")),
             409);
