@@ -5,18 +5,21 @@ What the disk is sure to have at that moment (powercut.c) is all that the next s
 missing then, and nothing torn in use. Each 7th sync is tried; HS_POWER_STEP=1 tries all of them, as `tools/check --long`
 does, in half an hour. Of a change of keys it tries each 12th."""
 
+import ctypes
 import filecmp
 import json
 import os
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 
 from cluster import Cluster, CommandFailed, Timeout
-from support import HERE, PATIENCE, ClusterCase, run
+from support import HERE, PATIENCE, ClusterCase, long_only, run
 
 STEP = int(os.environ.get("HS_POWER_STEP", "7"))
+PIDFD_GETFD = 438
 
 
 class Disk:
@@ -192,6 +195,29 @@ class PowerCuts(unittest.TestCase):
                 cluster.wait_members(3, PATIENCE)
             return check
         self.each_cut("127.2.54.21", 3, scenario)
+
+    @long_only
+    def test_a_start_in_place_outlasts_a_child_that_still_has_the_agents_files(self):
+        with Cluster(2, first="127.2.54.26", extra=("--no-discovery",)) as cluster:
+            cluster.start().wait_members(2, PATIENCE)
+            first, second = cluster.nodes
+            agent = os.pidfd_open(second.process.pid)
+            numbers = os.listdir(f"/proc/{second.process.pid}/fd")
+            held = [agent, *(ctypes.CDLL(None).syscall(PIDFD_GETFD, agent, int(number), 0) for number in numbers)]
+            try:
+                self.assertGreater(max(held), agent)
+                rotation = subprocess.Popen([cluster.binary, "--data", first.data, "token", "rotate"],
+                                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                self.addCleanup(rotation.wait)
+                self.addCleanup(rotation.kill)
+                cluster.wait(lambda: "starting again" in second.log(100), PATIENCE, "the agent starts in place")
+                time.sleep(0.3)
+            finally:
+                for each in held:
+                    if each >= 0:
+                        os.close(each)
+            cluster.wait(lambda: rotation.poll() == 0, 4 * PATIENCE, "the keys are rotated")
+            cluster.wait_members(2, PATIENCE)
 
     def test_a_change_of_keys(self):
         def scenario(cluster, start):

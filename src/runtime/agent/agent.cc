@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <chrono>
+#include <optional>
+#include <thread>
 #include <utility>
 
 #include "base/quote.h"
@@ -34,6 +36,8 @@ namespace {
 // After this long a node has joined and exchanged its tables.
 constexpr Duration kStartUpTime = 15s;
 constexpr Duration kFootprintInterval = 60s;
+constexpr Duration kStartAgainPause = 250ms;
+constexpr int kStartAgainTries = 12;
 
 // A start that is not kept makes the next one take this disk for a restored one, which only delays its services.
 DiskStart KeepDiskStart(const DataDir& directory, const Identity& identity,
@@ -344,14 +348,21 @@ void Agent::ArmFootprint(Duration wait) {
 
 Result<void> RunAgent(const AgentOptions& options) {
   AllocateSparingly();
-  while (true) {
+  // After a start in place, a child that is just being spawned may still have the former lock and ports.
+  for (int tries_left = 0;;) {
     auto directory = DataDir::Open(options.data_dir);
-    if (!directory) return std::unexpected(directory.error());
-    Agent agent(options, std::move(*directory));
-    if (auto started = agent.Start(); !started) return started;
-    auto outcome = agent.Run();
+    std::optional<Agent> agent;
+    const Result<void> started = directory ? agent.emplace(options, std::move(*directory)).Start()
+                                           : std::unexpected(directory.error());
+    if (!started) {
+      if (tries_left-- == 0) return started;
+      std::this_thread::sleep_for(kStartAgainPause);
+      continue;
+    }
+    auto outcome = agent->Run();
     if (outcome || outcome.error().reaction != Reaction::kReconnect) return outcome;
     Log("starting again: {}", outcome.error().message);
+    tries_left = kStartAgainTries;
   }
 }
 

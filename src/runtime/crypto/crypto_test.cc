@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -169,21 +168,6 @@ TEST(DataDirTest, IsHeldByOneAndTheErrorNamesTheHolder) {
   EXPECT_THAT(second.error().message, HasSubstr("in use by process " + std::to_string(::getpid())));
   { DataDir dropped = std::move(*first); }
   EXPECT_TRUE(DataDir::Open(temp / "a/b"));
-}
-
-TEST(DataDirTest, IsFreeAgainWhileAChildStillHasACopyOfTheLock) {
-  TempDir temp;
-  pid_t child = -1;
-  {
-    const auto first = DataDir::Open(temp / "data");
-    ASSERT_TRUE(first);
-    child = ::fork();
-    if (child == 0) ::_exit(::pause());
-  }
-  ASSERT_GT(child, 0);
-  EXPECT_TRUE(DataDir::Open(temp / "data"));
-  ::kill(child, SIGKILL);
-  ::waitpid(child, nullptr, 0);
 }
 
 TEST(DataDirTest, SaysClearlyWhatIsWrongWithAPath) {

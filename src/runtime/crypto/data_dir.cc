@@ -66,10 +66,7 @@ Result<DataDir> DataDir::Open(std::string path) {
 }
 
 DataDir::~DataDir() {
-  if (lock_fd_ < 0) return;
-  // Closing is not enough: a child that another thread is starting shares the lock until it closes its copy.
-  ::flock(lock_fd_, LOCK_UN);
-  ::close(lock_fd_);
+  if (lock_fd_ >= 0) ::close(lock_fd_);
 }
 DataDir::DataDir(DataDir&& other) noexcept
     : path_(std::move(other.path_)), lock_fd_(std::exchange(other.lock_fd_, -1)) {}
