@@ -50,6 +50,16 @@ std::string RenderKind(const DoorConfig& config) {
       EscapeWord(RefusalPath(config)), kAssetMark);
 }
 
+// Each door needs a moment to see a flood, and its earlier requests may still wait for a connection to this box. They would
+// go before all new ones, although their clients have left. So the last address that any door has called a flooder is one here.
+std::string RenderKnownFlooder(const std::string& service) {
+  return fmt::format(R"(  http-request set-var({0}_flooded) date if floods
+  http-request set-var({0}_flooder) req.fhdr(x-real-ip) if floods
+  http-request set-var(txn.rank) var(txn.rank,0),or(2) if {{ date,sub({0}_flooded) le 1 }} {{ req.fhdr(x-real-ip),strcmp({0}_flooder) eq 0 }}
+)",
+                     RecentVariable(service));
+}
+
 }  // namespace
 
 std::string RenderOpenTable() {
@@ -82,7 +92,7 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
   return fmt::format(R"(  acl urgent req.hdr(priority) -m found
   acl crowded {0} gt 0
   http-request allow if !crowded !urgent {{ be_name,map({6}) -m found }}
-{8}{7}  acl first var(txn.class) -m int lt 0
+{8}{10}{7}  acl first var(txn.class) -m int lt 0
   acl behind var(txn.class) -m int gt 0
   http-request set-var(txn.class) int(0)
   http-request set-var(txn.class) 'req.fhdr(priority),regsub("^.*u=([0-7]).*$","\1"),sub(3),mul(3)' if {{ req.fhdr(priority) -m reg u=[0-7] }}
@@ -99,8 +109,7 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
   http-request set-var(txn.room) {1}
   http-request set-priority-class var(txn.class),add(16) if !short !first
   http-request set-var(txn.ahead) {0}
-{4}  http-request set-var({9}_flooded) date if floods
-  http-request set-var(txn.places) var(txn.room)
+{4}  http-request set-var(txn.places) var(txn.room)
   http-request set-var(txn.places) var(txn.room),mul(2),add(4) if usual begun
   http-request set-var(txn.places) var(txn.room),mul(8),add(50) if first
   http-request set-var(txn.places) var(txn.room),mul(16),add(200) if {{ var(txn.class),add(2) le 0 }}
@@ -112,7 +121,7 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
                      OfBackend("queue", service), RoomOf(service, config), kRoomAtFirst,
                      EscapeWord(RefusalPath(config)), read_recent, count_recent,
                      EscapeWord(KindsPath(config)), RenderKind(config), RenderRankAcls(),
-                     RecentVariable(service));
+                     RecentVariable(service), RenderKnownFlooder(service));
 }
 
 // Other refusals with that status come at once, name a server, or find none.
