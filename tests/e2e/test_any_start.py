@@ -205,7 +205,7 @@ class Removal(BoxCase):
 
 
 class LateNetwork(unittest.TestCase):
-    def boot(self, has_waited, with_route=True):
+    def boot(self, has_waited, with_route=True, interim=""):
         net = self.enterContext(Net(3))
         cluster = self.enterContext(NetCluster(net, extra=("--no-discovery", *PATIENT)))
         for box in cluster.nodes:
@@ -216,6 +216,9 @@ class LateNetwork(unittest.TestCase):
         cluster.cut_power()
         for box in cluster.nodes:
             net.run(box.number, "ip", "address", "flush", "dev", "eth0")
+            if interim:
+                net.run(box.number, "sh", "-ec", f"ip link add early type bridge; ip address add {interim}{box.number + 1}/24 "
+                        "dev early; ip link set early up; ip route add default dev early metric 700")
             box.start()
         cluster.wait(lambda: all(map(has_waited, cluster.nodes)), PATIENCE, "the agents have started")
         for box in cluster.nodes:
@@ -228,6 +231,13 @@ class LateNetwork(unittest.TestCase):
 
     def test_boxes_find_each_other_while_their_router_is_still_away(self):
         self.boot(lambda box: box.answers() or "waiting for the network" in box.log(), with_route=False)
+
+    def test_boxes_find_each_other_although_another_uplink_came_first(self):
+        self.boot(lambda box: box.answers() or "waiting for the network" in box.log(), interim="192.168.8.")
+
+    @long_only
+    def test_boxes_that_have_started_on_link_local_addresses_find_each_other(self):
+        self.boot(lambda box: box.answers(), interim="169.254.7.")
 
     @long_only
     def test_boxes_that_have_started_without_a_network_find_each_other(self):

@@ -66,6 +66,9 @@ void Agent::ReadOwnAddress() {
 }
 
 void Agent::Do(RestartAgent& output) {
+  // The next start must not wait for an address that was seen to go.
+  if (!options_.advertise && sockets_.endpoint.ip.IsUnspecified() && !HasAddress(advertised_.ip))
+    RememberAddress(directory_, StartEndpointFor(directory_, sockets_.endpoint).ip);
   outcome_ = Fail(Reaction::kReconnect, output.why);
   loop_.stop();
 }

@@ -1,5 +1,6 @@
 #include "runtime/agent/start_address.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "runtime/address/interfaces.h"
@@ -17,13 +18,23 @@ Result<IpAddress> LastAddress(const DataDir& directory) {
   return IpAddress::Parse(directory.Read(kAddressFile).value_or(""));
 }
 
+// A DHCP client takes one of these while its server is late.
+bool IsSelfAssigned(const IpAddress& ip) { return ip.IsV4() && ip.bytes[12] == 169 && ip.bytes[13] == 254; }
+
+// A new lease is in the same /16 or /64. Any other address may be a second uplink that came up first.
+bool IsInSameNetwork(const IpAddress& one, const IpAddress& other) {
+  const std::ptrdiff_t bytes = one.IsV4() || other.IsV4() ? 14 : 8;
+  return std::equal(one.bytes.begin(), one.bytes.begin() + bytes, other.bytes.begin());
+}
+
 }  // namespace
 
 void AwaitNetwork(const DataDir& directory) {
   const Result<IpAddress> last = LastAddress(directory);
   if (!last) return;
-  for (Duration waited{}; StartEndpointFor(directory, {}).ip.IsLoopback(); waited += kNetworkPoll) {
-    if (waited >= kNetworkPatience) return Log("this box still has no network, and starts without one");
+  for (Duration waited{}; !IsInSameNetwork(StartEndpointFor(directory, {}).ip, *last);
+       waited += kNetworkPoll) {
+    if (waited >= kNetworkPatience) return Log("this box still lacks that network, and starts without it");
     if (waited == Duration{}) Log("waiting for the network: this box had the address {}", last->ToString());
     std::this_thread::sleep_for(kNetworkPoll);
   }
@@ -31,9 +42,12 @@ void AwaitNetwork(const DataDir& directory) {
 
 Endpoint StartEndpointFor(const DataDir& directory, const Endpoint& listen) {
   const Endpoint found = OwnEndpointFor(listen);
-  if (!listen.ip.IsUnspecified() || !found.ip.IsLoopback()) return found;
   const Result<IpAddress> last = LastAddress(directory);
-  return last && HasAddress(*last) ? Endpoint{*last, listen.port} : found;
+  if (!listen.ip.IsUnspecified() || !last) return found;
+  if (HasAddress(*last)) return {*last, listen.port};
+  return IsSelfAssigned(found.ip) && !IsSelfAssigned(*last)
+             ? Endpoint{IpAddress::V4(127, 0, 0, 1), listen.port}
+             : found;
 }
 
 void RememberAddress(const DataDir& directory, const IpAddress& ip) {

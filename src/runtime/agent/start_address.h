@@ -6,10 +6,10 @@
 
 namespace hs {
 
-// A box that had an address at its last start, and has none now, blocks for up to 20 s. Then its work starts without a network.
+// Blocks for up to 20 s while the box has no address in the network of its last start.
 void AwaitNetwork(const DataDir& directory);
 
-// As OwnEndpointFor. Without a default route, it takes the address of the last start if the box has that.
+// As OwnEndpointFor. It takes the address of the last start if the box has that, and no link-local one in its place.
 Endpoint StartEndpointFor(const DataDir& directory, const Endpoint& listen);
 
 // Keeps the address for the next start, unless it is a loopback address.
