@@ -270,7 +270,7 @@ std::string WhyRolloutFailed(const NodeView& view, const DesiredService& service
       shortage != nullptr && shortage->of == ShortOf::kVersion)
     return shortage->reason;
   const ReplicaStatus* worst = service.spec.cron ? nullptr : WorstOfVersion(view, service);
-  if (worst == nullptr) return {};
+  if (worst == nullptr || worst->error_code == ReasonCode::kServiceWaits) return {};
   const Level level = LevelOf(view, service, service.revision);
   const bool awaited = WaitsForTheEndOf(view, service) != nullptr;
   const bool gave_up = worst->state == ReplicaState::kDone || worst->restarts >= kRestartsFailed;

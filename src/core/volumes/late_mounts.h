@@ -17,6 +17,7 @@ struct FolderMounts {
   std::set<std::string> mounted{};  // the box's mount points now
   std::set<std::string> at_boot{};  // those that /etc/fstab mounts at boot
   std::string last{};  // the mount point that held the folder when it was last used; empty: unknown
+  std::set<std::string> last_below{};  // the mount points of /etc/fstab that were mounted inside it then
 };
 
 // Returns the deepest of `points` that holds the path, or "/".
@@ -38,6 +39,9 @@ inline std::optional<std::string> AwaitedMountPoint(const FolderMounts& folder) 
   if (is_missing(declared) && declared.size() > depth && (folder.is_empty || declared == folder.last))
     return declared;
   if (is_missing(folder.last) && folder.is_empty) return folder.last;
+  for (const std::string& point : folder.last_below) {
+    if (is_missing(point) && folder.at_boot.contains(point)) return point;
+  }
   return std::nullopt;
 }
 

@@ -22,6 +22,8 @@ TEST(LateMounts, AFolderWaitsOnlyForADiskThatIsMissing) {
       {"its data was moved to the root disk", {"/srv/db", false, {"/"}, {}, "/srv"}, ""},
       {"it has always been below an unused line", {"/srv/db", false, {"/"}, {"/srv"}, "/"}, ""},
       {"old files lie below the mount point", {"/srv/db", false, {"/"}, {"/srv"}, "/srv"}, "/srv"},
+      {"a disk inside it is late", {"/srv", false, {"/"}, {"/srv/sub"}, "/", {"/srv/sub"}}, "/srv/sub"},
+      {"that disk has left fstab", {"/srv", false, {"/"}, {}, "/", {"/srv/sub"}}, ""},
       {"it has a disk of its own", {"/srv/db", true, {"/", "/srv/db"}, {"/srv"}, ""}, ""},
   };
   for (const auto& row : rows) EXPECT_EQ(AwaitedMountPoint(row.folder).value_or(""), row.awaited) << row.why;

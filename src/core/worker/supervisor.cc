@@ -183,7 +183,7 @@ void Supervisor::Apply(Now now, const ReplicaStarted& input) {
   Own* own = Find(input.id);
   if (own == nullptr || own->process != Process::kAsked) return;
   own->process = Process::kAlive;
-  own->end_code = ReasonCode::kNone;
+  if (std::exchange(own->end_code, ReasonCode::kNone) == ReasonCode::kServiceWaits) own->attempts = 0;
   own->up_since = now.mono;
   own->run_began = std::min(own->run_began, now.mono);
   own->status.pid = input.pid;
@@ -208,8 +208,9 @@ void Supervisor::Apply(Now now, const ReplicaStartFailed& input) {
   own->end_code = input.code;
   const std::string what = "could not be started: " + input.reason;
   const bool wanted = !own->terminating && !IsEnding(own->status.state);
-  // Nothing ran that `restart: no` could leave ended, but attempts that are counted come to an end.
-  if (!wanted || own->spec.restart.max_attempts == 0 || !StaysEnded(*own, false))
+  // Nothing ran that `restart: no` could leave ended, but attempts that are counted come to an end. A wait for a disk is none.
+  const bool waits = input.code == ReasonCode::kServiceWaits;
+  if (!wanted || waits || own->spec.restart.max_attempts == 0 || !StaysEnded(*own, false))
     return Ended(now, *own, what);
   own->process = Process::kNone;
   Finish(now, *own, false, what);

@@ -46,7 +46,7 @@ Prepared PrepareOnDisk(const ReplicaDir& dir, const StartReplica& order, const s
     } else {
       prepared.names = containers.NamesOf(order.id, *order.spec).resolv_conf;
       auto lines = binds.Prepare(dir.path(), order, *run_as);
-      if (!lines) return {.error = lines.error().message};
+      if (!lines) return {.error = lines.error().message, .code = lines.error().code};
       prepared.binds = *std::move(lines);
     }
   } catch (const std::exception& error) {

@@ -10,6 +10,7 @@
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 #include "runtime/agent/options.h"
+#include "runtime/container/folder_disk.h"
 #include "runtime/doctor/examine.h"
 
 namespace hs {
@@ -104,8 +105,15 @@ void RunDoctor(CliContext& context, DoctorWords words) {
   const Result<HttpTarget> node =
       options.context.empty() ? TargetOf(options, ProcessEnvironment()) : context.Target();
   if (!node) throw CliError(node.error().message);
-  const Result<doctor::Examination> result = doctor::Examine(setup, *node, words.boxes);
+  Result<doctor::Examination> result = doctor::Examine(setup, *node, words.boxes);
   if (!result) throw CliError(result.error().message);
+  if (!result->node_runs) {
+    const bool is_known = !words.config.empty() && ::access((words.config + ".disk").c_str(), R_OK) == 0;
+    const auto mounted = CheckDiskMounted(setup.data_dir, is_known ? words.config + ".disk" : "", "identity");
+    if (!mounted)
+      result->findings.push_back({doctor::Severity::kWrong, "disk", setup.data_dir, mounted.error().message,
+                                  "Mount that disk. The agent then starts by itself."});
+  }
   options.json ? PrintFindingsAsJson(*result) : PrintFindings(*result);
   context.exit_code = ExitCodeOf(result->findings);
 }
