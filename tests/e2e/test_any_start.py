@@ -149,6 +149,15 @@ class Helpers(BoxCase):
         self.assertIn("root", self.inside("timeout 2 wget -qO- http://db/passwd"))
         print(f"names resolve again after {time.monotonic() - began:.0f} s", flush=True)
 
+    def test_an_app_is_restarted_although_its_shim_was_stopped(self):
+        self.cluster.start()
+        self.deploy(service("app"))
+        (before,) = self.cluster.replicas("app")
+        status = pathlib.Path(f"/proc/{before['pid']}/status").read_text()
+        os.kill(int(status.partition("PPid:")[2].split()[0]), signal.SIGSTOP)
+        os.kill(before["pid"], signal.SIGKILL)
+        self.wait(lambda: self.cluster.healthy("app")[0]["pid"] != before["pid"], "it runs again")
+
     def test_an_updated_haproxy_takes_over_without_a_failed_request(self):
         program = self.folder / "haproxy"
         shutil.copy(shutil.which("haproxy"), program)

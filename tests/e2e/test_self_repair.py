@@ -134,6 +134,13 @@ class Probes(RepairCase):
         settle(30)
         self.soon(self.troubles, "", "no trouble")
 
+    def test_a_route_that_takes_one_container_is_named(self):
+        address = self.shell(0, "ip -4 neighbour show dev $bridge nud reachable nud stale nud permanent").split()[0]
+        self.shell(0, f"ip route replace {address}/32 dev eth0")
+        self.soon(lambda: f"another route or interface uses {address}/32" in self.troubles(), True, "the route is named")
+        self.shell(0, f"ip route del {address}/32")
+        self.soon(self.troubles, "", "no trouble")
+
     def test_a_proxy_that_hangs_is_replaced(self):
         (worker,) = re.findall(r"pid=(\d+)", self.net.run(1, "ss", "-Hltnp", "sport = 7703"))
         os.kill(int(worker), signal.SIGSTOP)

@@ -1,5 +1,7 @@
 #include "core/network/path_watch.h"
 
+#include <utility>
+
 namespace hs {
 namespace {
 
@@ -21,6 +23,8 @@ bool PathWatch::Record(const BoxPath& path, PathResult result) {
   if (result == PathResult::kWorks) failures_.erase(path);
   if (result == PathResult::kWorks || result == PathResult::kNotTried) return false;
   Failures& failures = failures_[path];
+  failures.repeats = std::exchange(failures.last, result) == result ? failures.repeats + 1 : 1;
+  if (failures.repeats == kPathFailuresMin) failures.result = result;
   if (failures.count == kPathFailuresMin) return false;
   failures.result = result;
   return ++failures.count == kPathFailuresMin;

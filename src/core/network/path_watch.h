@@ -44,13 +44,15 @@ class PathWatch {
   std::vector<BoxPath> BeginRound(const std::set<BoxPath>& used);
   // Returns true if the path has just become broken. The caller then repairs what it can.
   bool Record(const BoxPath& path, PathResult result);
-  // Returns the broken paths, each with the result that made it so.
+  // Returns the broken paths, each with its last result that was seen three times in a row, or else the third.
   std::map<BoxPath, PathResult> Broken() const;
 
  private:
   struct Failures {
     int count = 0;
     PathResult result = PathResult::kWorks;
+    PathResult last = PathResult::kWorks;
+    int repeats = 0;  // of `last`, in a row
   };
   std::map<BoxPath, Failures> failures_;
   std::size_t round_ = 0;

@@ -15,6 +15,8 @@ TEST(PathWatch, APathIsBrokenOnceAfterThreeFailuresInARow) {
   EXPECT_TRUE(watch.Record(lookup, kNoAnswer));
   EXPECT_FALSE(watch.Record(lookup, kRefused));
   EXPECT_EQ(watch.Broken().at(lookup), kNoAnswer);
+  for (int i = 0; i < 2; ++i) EXPECT_FALSE(watch.Record(lookup, kRefused));
+  EXPECT_EQ(watch.Broken().at(lookup), kRefused) << "the cause has changed";
   (void)watch.BeginRound({});
   EXPECT_TRUE(watch.Broken().empty()) << "no container needs it";
 }

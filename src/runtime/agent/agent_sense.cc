@@ -35,6 +35,7 @@ void Agent::MeasureForBox(Time now) {
   if (const BackupTest* test = backup_tests_->Running())
     Feed(BackupTestSeen{test->version, test->places.plan});
   LookAtOneOffs();
+  processes_->ContinueShims();
   ReadOwnAddress();
 }
 

@@ -119,6 +119,7 @@ struct NetworkHost::Impl {
   void RepairWires(const KernelChanges& changes);
   void RepairTables();
   std::map<BoxPath, PathProbe> PlanProbes(const std::set<std::string>& self_filtering);
+  std::optional<Subnet> FindForeignRoute() const;
   std::vector<std::string> PathTroubles() const;
 
   // Returns when it has looked for changes. It is silent if that takes over a second.
@@ -162,6 +163,7 @@ struct NetworkHost::Impl {
   ResetFilter reset_filter;
   bool wires_known = false;  // The bridge and all veths have been restored since the last doubt.
   std::string wires_problem;
+  std::optional<Subnet> foreign_route;  // as of the last round of probes
   PathWatch path_watch;
   std::size_t probe_round = 0;
   bool resolver_fails = false;

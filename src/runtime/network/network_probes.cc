@@ -63,19 +63,33 @@ std::map<BoxPath, PathProbe> NetworkHost::Impl::PlanProbes(const std::set<std::s
   return probes;
 }
 
+// Containers take turns in the probes, so a route to just one of them fails no path. A route to the whole range may lose
+// against the bridge's.
+std::optional<Subnet> NetworkHost::Impl::FindForeignRoute() const {
+  if (!prepared || attached.empty()) return std::nullopt;
+  constexpr int kRoundsBetweenLooks = 5;  // A box may have many routes.
+  const bool calls_fail = path_watch.Broken().contains({BoxPath::Kind::kCall});
+  if (!calls_fail && !foreign_route && probe_round % kRoundsBetweenLooks != 0) return std::nullopt;
+  for (const UsedSubnet& used : SubnetsInUse(rules.bridge).value_or(std::vector<UsedSubnet>{})) {
+    if (used.by_agent || used.subnet.bits < AddressPlan::kBits || !used.subnet.Overlaps(rules.plan.Range()))
+      continue;
+    const auto is_taken = [&](const auto& entry) {
+      return entry.second.HasAddress() && used.subnet.Overlaps({NumberOf(AddressIn(entry.second))});
+    };
+    if (calls_fail || (used.subnet.bits > AddressPlan::kBits && std::ranges::any_of(attached, is_taken)))
+      return used.subnet;
+  }
+  return std::nullopt;
+}
+
 std::vector<std::string> NetworkHost::Impl::PathTroubles() const {
   if (!own_table.problem().empty())
     return {"the nftables rules for its containers cannot be loaded: " + own_table.problem()};
   if (!wires_problem.empty()) return {"the network of its containers cannot be repaired: " + wires_problem};
   std::vector<std::string> found;
-  if (path_watch.Broken().contains({BoxPath::Kind::kCall})) {
-    for (const UsedSubnet& used : SubnetsInUse(rules.bridge).value_or(std::vector<UsedSubnet>{})) {
-      if (!used.by_agent && used.subnet.bits >= AddressPlan::kBits &&
-          used.subnet.Overlaps(rules.plan.Range()))
-        return {"its containers cannot be reached, because another route or interface uses " +
-                used.subnet.ToString() + ". Remove that, or set container-range and reboot the box"};
-    }
-  }
+  if (foreign_route)
+    return {"its containers cannot be reached, because another route or interface uses " +
+            foreign_route->ToString() + ". Remove that, or set container-range and reboot the box"};
   for (const auto& [path, result] : path_watch.Broken()) {
     if (path.kind != BoxPath::Kind::kLookup && IsConntrackFull())
       return {
@@ -104,6 +118,7 @@ void NetworkHost::Probe(const std::set<std::string>& self_filtering, const std::
     if (impl_->path_watch.Record(path, result) && path.kind == BoxPath::Kind::kLookup)
       impl_->resolver_fails = true;
   }
+  impl_->foreign_route = impl_->FindForeignRoute();
 }
 
 }  // namespace hs

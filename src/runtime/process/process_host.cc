@@ -348,6 +348,14 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   std::vector<RunningReplica> Running() const { return RunningIn(entries_); }
+  // Shims of all releases block this signal.
+  void ContinueShims() {
+    for (const auto& [id, entry] : entries_) {
+      if (entry->shim_end != nullptr)
+        syscall(SYS_pidfd_send_signal, entry->shim_end->native_handle(), SIGCONT, nullptr, 0);
+    }
+  }
+
   Endpoint ShimPort() const {
     const auto lacks = [](const auto& entry) { return entry.second->busy && entry.second->lacks_shim_port; };
     return std::ranges::any_of(entries_, lacks) ? Endpoint{} : shim_socket_.address();
@@ -697,6 +705,7 @@ std::vector<std::string> ProcessHost::UsersOf(const std::string& volume) const {
 }
 void ProcessHost::Probe(const ProbeReplica& order) { impl_->Probe(order); }
 std::vector<RunningReplica> ProcessHost::Running() const { return impl_->Running(); }
+void ProcessHost::ContinueShims() { impl_->ContinueShims(); }
 Endpoint ProcessHost::ShimPort() const { return impl_->ShimPort(); }
 void ProcessHost::SetDoorUrl(std::string url) { impl_->SetDoorUrl(std::move(url)); }
 std::string ProcessHost::Containment() const { return impl_->Containment(); }

@@ -133,6 +133,9 @@ class ProcessHost {
   // Sorted by id.
   std::vector<RunningReplica> Running() const;
 
+  // A shim that somebody has stopped would never report the end of its replica.
+  void ContinueShims();
+
   // The address of core/model/shim_port.h. Zero: no replica has needed it yet, or a shim runs that lacks it.
   Endpoint ShimPort() const;
 
