@@ -199,6 +199,11 @@ bool IsRemoved(const NodeView& view, NodeId node) {
   return it != view.documents.end() && it->IsTombstone();
 }
 
+const char* WordForAbsentBox(const NodeView& view, NodeId node) {
+  const auto it = std::ranges::find(view.documents, NodeKey(node), &Document::key);
+  return it != view.documents.end() && !it->IsTombstone() ? "unseen" : "removed";
+}
+
 std::vector<NodeDoc> UnseenBoxes(const NodeView& view) {
   std::vector<NodeDoc> boxes;
   for (const Document& document : view.documents) {

@@ -46,6 +46,8 @@ const Document* FindStack(const NodeView& view, std::string_view name);
 bool IsDrained(const NodeView& view, NodeId node);
 // By people, for good: its key is trusted no more.
 bool IsRemoved(const NodeView& view, NodeId node);
+// Of a box that is not in the member table: "unseen" if it may still come back, else "removed".
+const char* WordForAbsentBox(const NodeView& view, NodeId node);
 // Returns the boxes whose key is trusted, but which the member table lacks, as it does after a power cut.
 // A box whose name a member has taken over is omitted.
 std::vector<NodeDoc> UnseenBoxes(const NodeView& view);

@@ -52,7 +52,8 @@ class BackupSubject {
     const Member* box = FindMember(view_, place_->box);
     if (box == nullptr || !IsPresent(box->state))
       return fmt::format("{} is on {}, which is {}: only that box can make a backup", volume_,
-                         NodeName(view_, place_->box), box == nullptr ? "removed" : ToString(box->state));
+                         NodeName(view_, place_->box),
+                         box == nullptr ? WordForAbsentBox(view_, place_->box) : ToString(box->state));
     if (FormatOfVersion(box->meta->version) < kFormatOfRequests)
       return fmt::format("{} is on {}, which runs version {}: backup now needs {} there. Upgrade that box",
                          volume_, box->meta->name, box->meta->version, VersionOf(kFormatOfRequests));

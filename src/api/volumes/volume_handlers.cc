@@ -53,7 +53,7 @@ bool CanBeAsked(const NodeView& view, NodeId box) {
 
 std::string StateOf(const NodeView& view, NodeId box) {
   const Member* member = FindMember(view, box);
-  return member == nullptr ? "removed" : ToString(member->state);
+  return member == nullptr ? WordForAbsentBox(view, box) : ToString(member->state);
 }
 
 std::vector<std::string> UsersOfVolume(const NodeView& view, const std::string& volume) {

@@ -88,7 +88,12 @@ std::vector<std::string> VolumeAdvice(const NodeView& view, const DesiredService
   for (const VolumeOutlook& outlook : OutlookOf(documents, GroupedWith(view.services, service))) {
     if (outlook.backup != nullptr) restored = outlook.volume;
     if (outlook.Returns() || !has(VolumeKey(outlook.volume))) continue;
-    return {"bring that box back: no other box has the volume's data",
+    return {IsRemoved(view, service.group.box)
+                ? fmt::format("its box was removed: pack the content of volumes/{0} in that box's data "
+                              "directory with tar, and run the homeostat commands: stop {1}; volume rm {0}; "
+                              "volume import {0} FILE; start {1}",
+                              outlook.volume, service.spec.name)
+                : "bring that box back: no other box has the volume's data",
             fmt::format("or, if the box is gone for good, start with an empty volume: homeostat volume rm {}",
                         outlook.volume)};
   }

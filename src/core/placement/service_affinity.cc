@@ -137,7 +137,7 @@ std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
   const std::string head = (IsPathName(data) ? "its path " : "its volume ") + data + " is on ";
   none.of = ShortOf::kVolume;
   const Member* known = (input_.all_members != nullptr ? *input_.all_members : input_.members).Find(home);
-  if (known == nullptr) return head + "a box that is no longer a member";
+  if (known == nullptr) return head + "a box that has not been seen since this one started, or was removed";
   const Member& member = *known;
   if (member.state != MemberState::kAlive)
     return head + BoxName(member) + ", which is " + ToString(member.state);
