@@ -6,6 +6,7 @@ the machine does meets all of them. Where the replica is on another box, the bar
 
 With --rules, copies of the door's HAProxy take turns instead. Each leaves one group of rules out, which shows what it costs.
 With --released, our door and that of the last release take turns, also with requests that all fail.
+With --beside PROGRAM, that program's door takes turns with ours, and with ours while it keeps an access log.
 With --peers, the door at its defaults and with headers of 16 KB take turns with Traefik, Caddy and nginx, each on one thread.
 """
 
@@ -34,11 +35,11 @@ name: bench
 services:
   near:
     x-process: &nginx {{bundle: app, command: [sh, start.sh]}}
-    x-http: {{host: near.test}}
+    x-http: {{host: near.test, {keys}}}
     deploy: {{placement: {{constraints: [node.hostname == {near}]}}}}
   far:
     x-process: *nginx
-    x-http: {{host: far.test}}
+    x-http: {{host: far.test, {keys}}}
     deploy: {{placement: {{constraints: [node.hostname == {far}]}}}}
 """
 START = """\
@@ -137,11 +138,12 @@ def start_bare(cluster: Cluster, threads: int) -> "list[subprocess.Popen[bytes]]
     return started
 
 
-def deploy(cluster: Cluster) -> None:
+def deploy(cluster: Cluster, route_keys: str = "") -> None:
     folder = tempfile.mkdtemp(prefix="compose-", dir=cluster.directory)
     os.mkdir(os.path.join(folder, "app"))
     for name, text in (("app/start.sh", START),
-                       ("compose.yaml", COMPOSE.format(near=cluster.nodes[0].name, far=cluster.nodes[1].name))):
+                       ("compose.yaml", COMPOSE.format(near=cluster.nodes[0].name, far=cluster.nodes[1].name,
+                                                       keys=route_keys))):
         with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
             file.write(text)
     cluster.deploy(os.path.join(folder, "compose.yaml"))
@@ -212,6 +214,25 @@ def measure_released(table: typing.Any, seconds: float, rounds: int) -> None:
                       cpu_us=round(statistics.median(run.cpu_us for run in ours), 1),
                       released_cpu_us=round(statistics.median(run.cpu_us for run in theirs), 1),
                       refused=sum(run.refused for run in ours))
+
+
+def measure_beside(table: typing.Any, program: str, seconds: float, rounds: int) -> None:
+    with contextlib.ExitStack() as stack:
+        clusters = []
+        for number, (binary, keys) in enumerate(((program, ""), (binary_path(), ""), (binary_path(), "access_log: true"))):
+            clusters.append(stack.enter_context(Cluster(2, first=f"127.0.{number}.11", binary=binary,
+                                                        extra=["--door-threads", "1"])))
+            deploy(clusters[-1].start(), keys)
+        for place, host in (("same box", "near.test"), ("other box", "far.test")):
+            for cluster in clusters:
+                await_answer(cluster, cluster.nodes[0].door, host)
+            turns = [[ask(cluster.nodes[0].door, host, seconds, f"{cluster.directory}/n") for cluster in clusters]
+                     for _ in range(rounds)]
+            for at, name, bar in ((1, "door", "0.97"), (2, "with an access log", "0.8")):
+                table.row(f"{place}: requests/s, {name} / other",
+                          round(statistics.median(turn[at].requests_s / turn[0].requests_s for turn in turns), 3), "", bar,
+                          cpu_us=round(statistics.median(turn[at].cpu_us for turn in turns), 1),
+                          other_cpu_us=round(statistics.median(turn[0].cpu_us for turn in turns), 1))
 
 
 def measure_peers(table: typing.Any, seconds: float, rounds: int) -> None:
@@ -295,6 +316,7 @@ def main() -> None:
     parser.add_argument("--threads", type=int, choices=(1, 2), help="beside a bare HAProxy, only with so many threads")
     parser.add_argument("--rules", action="store_true", help="CPU for a request without each group of rules")
     parser.add_argument("--released", action="store_true", help=f"beside the door of {V0_5.commit}")
+    parser.add_argument("--beside", metavar="PROGRAM", help="beside the door of another build")
     parser.add_argument("--peers", action="store_true", help="beside Traefik, Caddy and nginx")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
@@ -303,6 +325,9 @@ def main() -> None:
     table: typing.Any = Table(options.json)  # type: ignore[no-untyped-call]
     if options.rules:
         measure_rules(table, options.seconds, options.rounds)
+        return
+    if options.beside:
+        measure_beside(table, options.beside, options.seconds, options.rounds)
         return
     if options.peers:
         measure_peers(table, options.seconds, options.rounds)

@@ -22,9 +22,9 @@ SETTLING_S = 15
 
 def cpu_seconds(data: str) -> float:
     """Of the processes of a box, and of the children that they have waited for."""
-    pids = set(processes_of(data))  # type: ignore[no-untyped-call]
+    pids = set(processes_of(data))
     ticks = 0
-    for pid in pids | set(descendants_of(pids)):  # type: ignore[no-untyped-call]
+    for pid in pids | set(descendants_of(pids)):
         try:
             ticks += sum(map(int, pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]))
         except OSError:
@@ -50,13 +50,13 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=60, help="of each run")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
-    alone()  # type: ignore[no-untyped-call]
+    alone()
     os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
     os.environ["TEST_REGISTRY"] = REGISTRY
     with Registry(REGISTRY) as registry, tempfile.TemporaryDirectory(prefix="hs-released-") as folder:
         registry.push("busybox")
         ours, theirs = (percent_of_a_core(program, options.seconds) for program in (binary_path(), V0_5.program(folder)))
-    Table(options.json).row(  # type: ignore[no-untyped-call]
+    Table(options.json).row(
         f"an idle box, above {V0_5.commit}", round(ours - theirs, 2), "% of a core", "0.3",
         ours=round(ours, 2), released=round(theirs, 2))
 

@@ -116,6 +116,7 @@ struct ReadLogsCommand {
   bool notes = false;     // the answer also has lines {note}, which say what is missing
   bool part = false;      // only this box's lines, as the records of log_part.h
   bool requests = false;  // the doors' failed and slow requests (request_line.h) instead of output
+  bool failed = false;    // with `requests`: without those that only an access log has
 };
 
 // Server-sent events, from `since_ms` on, of one subject or of all when empty.

@@ -26,12 +26,12 @@ TEST(Api, NodesHaveExactlyTheShapeThatScriptsRelyOn) {
   const auto nodes = Body(Ask(TestView(), "GET", "/v1/nodes"));
   ASSERT_EQ(nodes.as_array().size(), 3u);
   const auto& first = nodes.at(0);
-  EXPECT_EQ(Keys(first),
-            (std::vector<std::string>{"id", "name", "address", "state", "roles", "labels", "drained"}));
+  EXPECT_EQ(Keys(first), (std::vector<std::string>{"id", "name", "address", "state", "roles", "labels",
+                                                   "drained", "version"}));
   EXPECT_EQ(
       json::serialize(first),
       R"({"id":"01010101010101010101010101010101","name":"n1","address":"127.0.0.11:7700","state":"alive",)"
-      R"("roles":["controller","door","worker"],"labels":{"rack":"r1"},"drained":false})");
+      R"("roles":["controller","door","worker"],"labels":{"rack":"r1"},"drained":false,"version":""})");
   EXPECT_EQ(json::serialize(nodes.at(1).at("roles")), R"(["standby","worker"])");
 }
 

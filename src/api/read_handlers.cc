@@ -21,6 +21,7 @@
 #include "api/pool/pool_views.h"
 #include "api/record/recorded_events.h"
 #include "api/stacks/hold_handlers.h"
+#include "api/stacks/maintenance_handlers.h"
 #include "api/stacks/numbered_sets.h"
 #include "api/stacks/outage.h"
 #include "api/stacks/progress.h"
@@ -133,7 +134,8 @@ json::object NodeJson(const NodeView& view, const Member& member) {
                    {"state", ToString(member.state)},
                    {"roles", std::move(roles)},
                    {"labels", std::move(labels)},
-                   {"drained", IsDrained(view, member.id)}};
+                   {"drained", IsDrained(view, member.id)},
+                   {"version", SafeText(member.meta->version)}};
   if (IsPresent(member.state) && IsDrained(view, member.id)) out["drain"] = DrainJson(view, member);
   const MemberMeta& meta = *member.meta;
   if (meta.inbound_http != 0) {
@@ -384,6 +386,7 @@ ApiResult GetStatus(const RouteCall& call) {
   AddEnginesJson(view, status);
   AddPoolsJson(view, status);
   if (json::array holds = HoldsJson(view); !holds.empty()) status["holds"] = std::move(holds);
+  if (json::array rows = MaintenanceJson(view); !rows.empty()) status["maintenance"] = std::move(rows);
   if (json::array silences = SilencesJson(view); !silences.empty()) status["silences"] = std::move(silences);
   std::string body = json::serialize(status);
   // Boost.JSON writes each double with an exponent, which shells cannot compare.
@@ -520,7 +523,6 @@ ApiResult GetInspect(const RouteCall& call) {
     const Member& member = **node;
     json::object out = NodeJson(view, member);
     out["kind"] = "node";
-    out["version"] = SafeText(member.meta->version);
     out["door"] = EndpointText(member.meta->door);
     out["boot"] = member.incarnation.boot;
     out["incarnation"] = member.incarnation.counter;
@@ -600,7 +602,8 @@ ApiResult GetLogs(const RouteCall& call) {
                           .follow = call.HasFlag("follow"),
                           .notes = call.HasFlag("notes"),
                           .part = call.query.contains("part"),
-                          .requests = call.HasFlag("requests")};
+                          .requests = call.HasFlag("requests"),
+                          .failed = call.HasFlag("failed")};
   if (command.grep.size() > kGrepMax)
     return ErrorResponse(400, fmt::format("the text to search for is longer than {} bytes", kGrepMax));
   const std::string words = command.part ? QueryText(call, "part") : call.path.at("subject");

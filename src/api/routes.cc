@@ -19,6 +19,7 @@
 #include "api/recovery/recovery_report.h"
 #include "api/stacks/calls.h"
 #include "api/stacks/hold_handlers.h"
+#include "api/stacks/maintenance_handlers.h"
 #include "api/stacks/old_revision_handlers.h"
 #include "api/stacks/pulled_images.h"
 #include "api/stacks/stack_history.h"
@@ -96,7 +97,8 @@ constexpr QueryRow kLogsQuery[] = {
     {"since_ms", "only at or after this time, milliseconds since 1970"},
     {"grep", "only lines that contain this text"},
     {"notes", "1: also return {note} entries, which say where log lines are missing", true},
-    {"requests", "1: the requests that failed or were slow, instead of output", true},
+    {"requests", "1: the requests that failed, were slow or are in an access log, instead of output", true},
+    {"failed", "1: with requests=1, only those that failed or were slow", true},
     {"part", "internal, between boxes: return only this box's logs of these services and replicas"},
     {"follow", "1: follow new lines", true}};
 constexpr QueryRow kTopQuery[] = {
@@ -356,6 +358,11 @@ constexpr RouteRow kRoutes[] = {
      PostRestart, kByQuery},
     {"POST", "/v1/stacks/{stack}/restart", Access::kDeploy, "restart each long-running service of a stack",
      PostStackRestart, kByQuery},
+    {"PUT", "/v1/services/{service}/maintenance", Access::kDeploy,
+     "answer the service's HTTP requests with 503, except those from the allowed addresses", PutMaintenance,
+     kByQuery, "{\"allow\": [NETWORKS]}"},
+    {"DELETE", "/v1/services/{service}/maintenance", Access::kDeploy, "end the maintenance of a service",
+     DeleteMaintenance},
     {"PUT", "/v1/hold", Access::kDeploy, "suspend automatic restarts, rollbacks and moves in the cluster",
      PutHold, kByQuery, "{\"seconds\": N}"},
     {"DELETE", "/v1/hold", Access::kDeploy, "end all holds", DeleteHold},

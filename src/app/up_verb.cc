@@ -45,6 +45,12 @@ Result<std::uint32_t> ParseDoorHeaders(const std::string& text) {
   return static_cast<std::uint32_t>((bytes + 1023) >> 10);
 }
 
+Result<std::string> ParseDoorHealth(const std::string& text) {
+  if (text.size() > 1 && text.starts_with('/') && IsWord(text.substr(1), "/._~-", 200)) return text;
+  return BadInput(
+      fmt::format("'{}' is not valid: give a path such as /door-health, of letters, digits and /._~-", text));
+}
+
 struct UpWords {
   std::string config;
   std::string data;
@@ -53,6 +59,7 @@ struct UpWords {
   std::vector<std::string> doors;
   std::uint32_t door_threads = 0;
   std::string door_headers;
+  std::string door_health;
   std::string acme;
   std::vector<std::string> proxies;
   std::vector<std::string> proxy_protocol;
@@ -270,6 +277,8 @@ AgentOptions Check(const UpWords& words, Checker& checker) {
     checker.Complain("--door-threads", fmt::format("at most {}", kDoorThreadsMax));
   if (!words.door_headers.empty())
     options.door_headers_kb = checker.Take("--door-headers", ParseDoorHeaders(words.door_headers));
+  if (!words.door_health.empty())
+    options.door_health = checker.Take("--door-health", ParseDoorHealth(words.door_health)).value_or("");
   TakeProxies("--trust-proxy", words.proxies, options.trusted_proxies, checker);
   TakeProxies("--proxy-protocol", words.proxy_protocol, options.proxy_protocol, checker);
   options.container_range = words.container_range;
@@ -361,6 +370,9 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
                  "how many CPU cores the door may use (default: half of the box's, 8 at most)");
   up->add_option("--door-headers", words->door_headers,
                  "the maximum header size of a request or response, 16k to 256k (default: 64k)");
+  up->add_option("--door-health", words->door_health,
+                 "a PATH for a load balancer's health check, which the door answers with 200, and with 503 "
+                 "while the box drains or shuts down");
   up->add_option("--acme", words->acme,
                  "URL of the certificate authority's directory for `tls: auto` (default: Let's Encrypt)");
   up->add_option("--trust-proxy", words->proxies,

@@ -187,6 +187,11 @@ struct BundleReady {
 struct BundleFailed {
   Digest digest;
   std::string reason;
+  bool lacks_room = false;  // It does not fit on the disk.
+};
+// Answers UnpackImage, whether or not that succeeded. The start of a replica reports a failure.
+struct ImageUnpacked {
+  SpecHash version;
 };
 
 // Reports a change of HAProxy's state. An empty error means that HAProxy serves the latest routing table.
@@ -289,7 +294,7 @@ using Input =
                  ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured, LeaveRequested, Unreadable,
                  LanHeard, DiskChecked, BoxSlept, ReplicaBusy, SiteTroubles, Happened, MirrorsSeen,
                  EnginesSeen, BoxSeen, FencesSeen, AnswersMeasured, LeaseDue, ReplicaMemoryKills, RoomNeeded,
-                 ServicesUsed, UseMeasured>;
+                 ServicesUsed, UseMeasured, ImageUnpacked>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 
@@ -372,6 +377,11 @@ struct FetchBundle {
   // The nodes that have the bundle, in the order in which to try them.
   std::vector<std::pair<NodeId, Endpoint>> holders;
 };
+// Unpack the layers of this version's image, whose bundles are on the disk. Answered by one ImageUnpacked.
+struct UnpackImage {
+  SpecHash version;
+  std::shared_ptr<const ServiceSpec> spec;
+};
 // Remove a bundle that is no longer referenced from the disk.
 struct DropBundle {
   Digest digest;
@@ -423,7 +433,7 @@ struct AskLan {};
 using Output =
     std::variant<SendDatagram, SendLink, HoldLinks, UseDetours, UseLines, TryConnect, Persist, StartReplica,
                  SignalReplica, KillReplica, ForgetReplica, ProbeReplica, FetchBundle, DropBundle, DropVolume,
-                 ApplyDoor, Reply, EmitEvent, TakeNewIdentity, Gone, AskLan, RoomFreed>;
+                 ApplyDoor, Reply, EmitEvent, TakeNewIdentity, Gone, AskLan, RoomFreed, UnpackImage>;
 using Outputs = std::vector<Output>;
 
 // ------------------------------------------------------------------------------------------------------ boot
@@ -457,8 +467,9 @@ struct BootState {
   std::string containment;  // Says how this box isolates its replicas. The node copies it into its report.
   // The last known addresses of other members. An address that was given for joining has a zero id.
   std::vector<std::pair<NodeId, Endpoint>> peers;
-  bool asks_lan = true;    // The node may search the local network for other members.
-  std::uint64_t seed = 0;  // Seeds the node's random number generator.
+  bool asks_lan = true;           // The node may search the local network for other members.
+  std::uint64_t seed = 0;         // Seeds the node's random number generator.
+  bool is_load_balanced = false;  // A load balancer checks this box's door.
 };
 
 }  // namespace hs

@@ -8,6 +8,7 @@
 #include "core/intent/mirror_notes.h"
 #include "core/model/places.h"
 #include "core/model/shutdown_label.h"
+#include "core/model/sleep.h"
 #include "core/worker/sight.h"
 #include "sim/placement/spread_checker.h"
 
@@ -47,6 +48,7 @@ void SafetyChecker::OnStarted(Time, const Host& host) {
 
 void SafetyChecker::OnInput(Time now, const Host& host, const Input& input) {
   CheckFollowing(now, host);
+  if (host.disk_full || host.has_room_for) short_of_disk_.insert(host.index);
   if (const auto* probe = std::get_if<ProbeResult>(&input); probe != nullptr && probe->healthy) {
     const auto process = host.processes.find(probe->id);
     // A replica without a health check is probed only until its port accepts.
@@ -66,12 +68,36 @@ void SafetyChecker::OnOutput(Time now, const Host& host, const Output& output) {
   if (const auto* emit = std::get_if<EmitEvent>(&output);
       emit != nullptr && emit->event.kind == "plan.displace")
     displaced_.insert(emit->event.subject);
+  if (const auto* emit = std::get_if<EmitEvent>(&output);
+      emit != nullptr && emit->event.kind == "replica.draining")
+    CheckNewCode(now, host, emit->event.subject);
   if (const auto* start = std::get_if<StartReplica>(&output)) {
     stopping_.erase({host.index, start->id});
     const auto found = host.processes.find(start->id);
     if (found != host.processes.end() && found->second.alive) {
       Report(now, host, "asked to start " + ReplicaName(start->spec->name, start->id) + ", which runs");
     }
+  }
+}
+
+// A replica that nothing takes over from serves until its box has the files of the version that replaces it.
+void SafetyChecker::CheckNewCode(Time now, const Host& host, const std::string& replica) {
+  const PlanSlice* slice = host.node->Slice();
+  if (slice == nullptr || short_of_disk_.contains(host.index) ||
+      IsShuttingDown(*host.node->Members().at(host.disk.node).meta))
+    return;
+  for (const auto& [id, process] : host.processes) {
+    const Assignment* order = Find(*slice, id);
+    if (order == nullptr || order->stop_survivor != id || !process.Answers(now) ||
+        ReplicaName(process.spec.name, id) != replica)
+      continue;
+    const DesiredService* wanted = FindDesired(host.node->Services(), process.spec.name);
+    if (wanted == nullptr || wanted->replicas == 0 || wanted->held ||
+        (wanted->group.box && wanted->group.box != host.disk.node))
+      continue;
+    const Digest& bundle = wanted->spec.bundle;
+    if (bundle && bundle != process.spec.bundle && !host.disk.bundles.contains(bundle))
+      Report(now, host, "drains " + replica + " before it has the files of the new version");
   }
 }
 

@@ -28,6 +28,7 @@ class SafetyChecker : public Watcher {
  private:
   void CheckStop(Time now, const Host& host, ReplicaId id);
   void CheckOrderedStop(Time now, const Host& controller, const std::string& replica);
+  void CheckNewCode(Time now, const Host& host, const std::string& replica);
   void CheckFollowing(Time now, const Host& host);
   void RememberWishes(Time now, const Host& host);
   void RememberLevels(Time now, const Host& host);
@@ -47,7 +48,8 @@ class SafetyChecker : public Watcher {
   std::map<std::pair<ReplicaId, HostIndex>, Sighting> sightings_;  // one id may be on two boxes
   std::vector<Followed> followed_;                                 // by host
   std::set<std::pair<HostIndex, ReplicaId>> stopping_;
-  std::set<std::string> displaced_;  // the names of replicas that were ordered to free their memory
+  std::set<HostIndex> short_of_disk_;  // A bundle has not fitted there.
+  std::set<std::string> displaced_;    // the names of replicas that were ordered to free their memory
   std::map<std::string, std::vector<std::pair<Time, std::uint32_t>>> wishes_;  // by service, in the past
   std::vector<Time> remembered_;                                               // its levels when, by host
   std::vector<std::string> violations_;

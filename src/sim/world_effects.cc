@@ -50,6 +50,11 @@ void World::CarryOut(Host& host, Output& output) {
                  [&](ForgetReplica& forget) { host.processes.erase(forget.id); },
                  [&](ProbeReplica& probe) { ProbeProcess(host, probe); },
                  [&](FetchBundle& fetch) { FetchOnto(host, fetch); },
+                 [&](UnpackImage& unpack) {
+                   At(now_ + 300ms, [this, index = host.index, life = host.life, version = unpack.version] {
+                     Deliver(index, life, ImageUnpacked{version});
+                   });
+                 },
                  [&](DropVolume&) {},
                  [&](DropBundle& drop) {
                    if (!drop.keeps_archive) host.disk.bundles.erase(drop.digest);
@@ -203,7 +208,7 @@ void World::ProbeProcess(Host& host, const ProbeReplica& probe) {
 void World::FetchOnto(Host& host, const FetchBundle& fetch) {
   At(now_ + 50ms, [this, index = host.index, life = host.life, fetch] {
     Host& target = *hosts_[index];
-    if (target.disk_full) return Deliver(index, life, BundleFailed{fetch.digest, kNoSpace});
+    if (target.disk_full) return Deliver(index, life, BundleFailed{fetch.digest, kNoSpace, true});
     for (const auto& [holder, address] : fetch.holders) {
       const auto found = IndexAt(address.ip);
       if (!found) continue;

@@ -139,6 +139,7 @@ static void Pack(const Assignment& in, pb::Assignment& out) {
   out.set_stop_survivor(in.stop_survivor.value);
   out.set_cause(CleanText(in.cause, kWordsMax));
   out.set_replaces(in.replaces.value);
+  out.set_stops_for(in.stops_for.value);
 }
 
 static void Unpack(const pb::Assignment& in, Assignment& out, Check& check) {
@@ -149,6 +150,7 @@ static void Unpack(const pb::Assignment& in, Assignment& out, Check& check) {
   out.stop_survivor = ReplicaId{in.stop_survivor()};
   check.TakeText(in.cause(), kWordsMax, out.cause, "cause");
   out.replaces = ReplicaId{in.replaces()};
+  out.stops_for = SpecHash{in.stops_for()};
 }
 
 // Of a slice or a report.

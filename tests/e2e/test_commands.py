@@ -10,7 +10,7 @@ import unittest
 from support import ClusterCase, PATIENCE, PATIENT, get, run
 
 NODE_KEYS = {"id": str, "name": str, "address": str, "state": str, "roles": list, "labels": dict,
-             "drained": bool}
+             "drained": bool, "version": str}
 REPLICA_KEYS = {"service": str, "replica": str, "node": str, "state": str, "health": str, "address": str, "pid": int,
                 "restarts": int, "error": str, "stack": str,
                 "image": str, "ports": list, "since_ms": int, "memory_kills": int}

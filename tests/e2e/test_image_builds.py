@@ -72,6 +72,18 @@ class Builds(ClusterCase):
         self.assertEqual(self.read(), "two")
         self.assertIn("file app/note", json.loads(second.cli("plan", "--json", code=2).stdout)["images"][0]["source"])
 
+    def test_pull_policy_always_pulls_and_builds_only_what_the_registry_lacks(self) -> None:
+        machine = self.machine("podman")
+        self.registry()
+        machine.write(compose(f"build: ., image: {REGISTRY}/shop:1, pull_policy: always"))
+        self.assertIn("built despite pull_policy: always", machine.cli("deploy").stderr)
+        self.assertEqual(self.read(), "one")
+        self.publish(3)
+        self.assertIn("is pulled and not built", machine.cli("deploy").stderr)
+        self.assertEqual(self.read(), "month 3")
+        machine.cli("deploy", "--build")
+        self.assertEqual(self.read(), "one")
+
     def test_the_same_files_are_no_change_on_a_second_machine(self) -> None:
         self.check_two_machines(self.machine("buildah"), self.machine("buildah"))
 

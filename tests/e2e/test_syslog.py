@@ -12,7 +12,7 @@ from pathlib import Path
 import needs
 from cluster import ROOT
 from container_boxes import Boxes, on, serve_images, service
-from support import PATIENCE, ClusterCase, long_only, run
+from support import PATIENCE, ClusterCase, get, long_only, run
 from test_logs import talker
 
 PREFIX = Path(ROOT, "build", "rsyslog")
@@ -107,6 +107,21 @@ class OverTcp(SyslogCase):
         self.kill_receiver()
         self.start_receiver()
         self.wait_texts([str(n) for n in range(1, 101)])
+
+
+class AccessLog(SyslogCase):
+    FIRST = "127.79.4.1"
+
+    def test_the_requests_of_a_route_with_an_access_log_are_forwarded_and_no_others(self):
+        self.start_receiver()
+        self.restart_agent("tcp")
+        self.deploy_echo(1, more="x-http: [{host: logged.test, access_log: true}, {host: closed.test, from: 192.0.2.1}]")
+        self.assertEqual(get(self.box.door, "/", "closed.test")[0], 403)
+        request_id = self.echo(self.box, "/", "logged.test")["headers"]["x-request-id"]
+        (row,) = self.cluster.wait(lambda: [row for row in self.rows() if request_id in row[-1]], PATIENCE, "rsyslog has it")
+        self.assertEqual(row[0], f"daemon.info {self.box.name} echo access")
+        self.assertRegex(row[2], r"^GET logged.test/ 200 \d+ms \w+ replica=echo-\w+ door=\S+ client=127\S+ bytes=\d+ id=")
+        self.assertNotIn("closed.test", str(self.rows()))
 
 
 @long_only

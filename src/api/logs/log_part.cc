@@ -40,6 +40,7 @@ std::string LogPartTarget(const ReadLogsCommand& command) {
       "/v1/logs/-?part={}&n={}&since_ms={}", fmt::join(command.names, ","),
       command.lines == ReadLogsCommand::kAll ? "all" : std::to_string(command.lines), command.since_ms);
   if (command.requests) target += "&requests=1";
+  if (command.failed) target += "&failed=1";
   if (command.follow) target += "&follow=1";
   if (!command.grep.empty()) target += "&grep=";
   for (const char c : command.grep) target += fmt::format("%{:02X}", static_cast<unsigned char>(c));

@@ -35,18 +35,32 @@ std::string FromRequestWord(std::string_view word) { return std::string(word == 
 bool KeepsRequests(std::string_view version) { return FormatOfVersion(version) > kFormatFourth; }
 
 std::string LoggedRequestText(const LoggedRequest& request) {
-  return fmt::format(
+  std::string text = fmt::format(
       "{} {}{} {} {}ms {} replica={} door={}", RequestWord(request.method, kLoggedMethodMax, '('),
       RequestWord(request.host, kLoggedHostMax, '/'),
       RequestWord((request.path.starts_with('/') ? "" : "/") + request.path, kLoggedWordMax),
       request.status == 0 ? "-" : std::to_string(request.status), request.duration_ms, request.outcome,
       RequestWord(request.replica, kLoggedWordMax), RequestWord(request.door, kLoggedWordMax));
+  if (request.id.empty()) return text;
+  return text + fmt::format(" client={} bytes={} id={}", RequestWord(request.client, kLoggedHostMax),
+                            request.bytes, RequestWord(request.id, kLoggedHostMax));
+}
+
+bool IsUneventfulRequest(std::string_view text) {
+  for (int word = 0; word < 4; ++word) TakeUpTo(text, ' ');
+  const std::string_view outcome = TakeUpTo(text, ' ');
+  return outcome == kServedOutcome || outcome == kCancelledOutcome || outcome == kMaintenanceOutcome;
 }
 
 std::optional<LoggedRequest> ParseLoggedRequest(std::string_view text) {
   std::vector<std::string_view> words = Split(text, ' ');
-  if (words.size() != 7 || !std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; }))
+  const bool is_access = words.size() == 10 && TakeUpTo(words[7], '=') == "client" &&
+                         TakeUpTo(words[8], '=') == "bytes" && TakeUpTo(words[9], '=') == "id";
+  if (words.size() == 7)
+    words.resize(10);
+  else if (!is_access)
     return std::nullopt;
+  if (!std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; })) return std::nullopt;
   const std::size_t slash = words[1].find('/');
   const auto status = words[2] == "-" ? std::optional(0) : ParseInteger<int>(words[2]);
   const auto duration_ms = ParseInteger<std::int64_t>(TakeUpTo(words[3], 'm'));
@@ -60,7 +74,10 @@ std::optional<LoggedRequest> ParseLoggedRequest(std::string_view text) {
                        .duration_ms = *duration_ms,
                        .outcome = std::string(words[4]),
                        .replica = FromRequestWord(words[5]),
-                       .door = FromRequestWord(words[6])};
+                       .door = FromRequestWord(words[6]),
+                       .id = std::string(words[9]),
+                       .client = FromRequestWord(words[7]),
+                       .bytes = ParseInteger<std::uint64_t>(words[8]).value_or(0)};
 }
 
 std::string RequestsLeftOutText(std::uint64_t count) { return fmt::format("{}{}", kRequestsLeftOut, count); }
@@ -72,7 +89,7 @@ std::optional<std::uint64_t> ParseRequestsLeftOut(std::string_view text) {
 
 std::string RequestsLeftOutNote(std::uint64_t count) {
   return fmt::format(
-      "left out: about {} more requests that failed or were slow in this period. The reverse proxy logs only "
+      "left out: about {} more requests in this period. The reverse proxy logs only "
       "some requests of a burst, and none while it cannot write to its disk",
       count);
 }
@@ -97,6 +114,11 @@ std::string StoredRequestJson(WallMs at_ms, std::string_view service, std::strin
     object["outcome"] = request->outcome;
     object["replica"] = request->replica;
     object["door"] = request->door;
+    if (!request->id.empty()) {
+      object["id"] = request->id;
+      object["client"] = request->client;
+      object["bytes"] = request->bytes;
+    }
     object["line"] = SafeText(text);
   }
   return json::serialize(object) + "\n";

@@ -2,6 +2,8 @@
 //
 //   GET shop.example/cart 500 12ms failed replica=web-3fa9c1de door=box1
 //
+// An access log also has the requests that went well. Its lines end with `client=192.0.2.7 bytes=512 id=ID`.
+//
 // A line "(left out) 120" counts requests that have no line of their own. Lines are printable ASCII. Pure.
 #pragma once
 
@@ -17,6 +19,12 @@ namespace hs {
 // Returns whether a box of this version keeps requests. An older one would answer with its replicas' output.
 bool KeepsRequests(std::string_view version);
 
+// The outcomes that only an access log has.
+inline constexpr std::string_view kServedOutcome = "served", kCancelledOutcome = "cancelled",
+                                  kMaintenanceOutcome = "maintenance";
+// Returns whether a stored line has one of them.
+bool IsUneventfulRequest(std::string_view text);
+
 struct LoggedRequest {
   std::string method{};
   std::string host{};
@@ -26,6 +34,10 @@ struct LoggedRequest {
   std::string outcome{};  // failed, slow, refused, timeout, broken or abandoned
   std::string replica{};  // empty: it reached none, or the replica is not known
   std::string door{};     // the name of the box
+  // Only an access log has these.
+  std::string id{};
+  std::string client{};
+  std::uint64_t bytes = 0;  // of the response, with its headers
   friend bool operator==(const LoggedRequest&, const LoggedRequest&) = default;
 };
 

@@ -11,6 +11,7 @@
 #include "api/json.h"
 #include "api/load/estimates.h"
 #include "api/mirror/copies_under_way.h"
+#include "api/stacks/maintenance_handlers.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/route_mistakes.h"
 #include "api/stacks/sleep_warnings.h"
@@ -478,6 +479,9 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   }
   progress.warnings = NoWayOutWarnings(view, stack);
   AddSleepWarnings(view.services, stack, progress.warnings);
+  for (const DesiredService& service : view.services) {
+    if (service.stack == stack) AddMaintenanceLine(view, service, progress.warnings);
+  }
   const bool repeated = !scope.levels && IsOnlyWrittenAgain(view, *document, stamp);
   std::vector<std::string> subjects{std::string(stack)};
   bool all_done = true, all_placed = true, all_crash = true, reachable = false, undecided = false;

@@ -74,6 +74,7 @@ void WriteHealth(const ServiceSpec& spec, json::object& out) {
   const bool ours = health.kind == HealthKind::kHttp || health.kind == HealthKind::kTcp;
   json::object entry;
   if (health.kind == HealthKind::kHttp) PutText(entry, "http", health.path);
+  PutText(entry, "host", health.host);
   Put(entry, "tcp", health.kind == HealthKind::kTcp);
   if (!ours && !health.command.empty()) {
     std::vector<std::string> test = health.command;

@@ -41,6 +41,10 @@ json::object RouteEntry(const ServiceSpec& spec, const HttpRoute& route) {
   const auto [ask, page] = QuestionOf(*rule);
   Put(out, "users", JsonTexts(rule->users));
   Put(out, "from", JsonTexts(rule->from));
+  Put(out, "deny", JsonTexts(rule->deny));
+  Put(out, "port", rule->port);
+  Put(out, "access_log", rule->access_log);
+  if (!rule->error_page.empty()) out["error_page"] = json::object{{"content", JsonText(rule->error_page)}};
   PutText(out, "strip", rule->strip);
   PutText(out, "ask", Text(ask));
   PutText(out, "ask_page", Text(page));
@@ -78,13 +82,24 @@ json::value TlsEntry(const RouteTls& tls) {
   return out;
 }
 
+// The port that is named last is the service's own. If necessary, a route is repeated to name it there.
+void WriteOwnPort(std::uint16_t port, json::array& routes) {
+  const auto has_port = [](const json::value& route) { return route.as_object().contains("port"); };
+  const auto own = std::ranges::find_if_not(routes, has_port);
+  if (own == routes.end()) return;
+  const bool is_last = std::none_of(own, routes.end(), has_port);
+  Put(own->as_object(), "port", port);
+  if (!is_last) routes.push_back(json::value(*own));
+}
+
 void WriteRoutes(const ServiceSpec& spec, json::object& out) {
   json::array routes;
   for (const HttpRoute& route : AllRoutes(spec.http, spec.more_routes))
     routes.push_back(RouteEntry(spec, route));
   if (routes.empty()) return;
+  if (spec.container) WriteOwnPort(spec.container->port, routes);
   json::object& first = routes[0].as_object();
-  if (spec.container) Put(first, "port", spec.container->port);
+  Put(first, "compress", spec.compress);
   Put(first, "tls", TlsEntry(spec.tls));
   if (spec.http_protocol == HttpProtocol::kH2c) first["protocol"] = "h2c";
   if (!spec.sticky.empty()) first["sticky"] = json::object{{"cookie", JsonText(spec.sticky)}};

@@ -52,6 +52,7 @@ json::object StoredOf(const Mount& mount) {
   if (mount.kind == MountKind::kContent) PutText(stored, "file", mount.file);
   PutText(stored, "secret", mount.kind == MountKind::kSecret ? mount.source : mount.secret);
   PutText(stored, "owner", mount.owner);
+  PutText(stored, "variable", mount.variable);
   if (mount.kind != MountKind::kMemory) PutText(stored, "mode", ModeText(mount.mode));
   Put(stored, "from_image", IsImageScratch(mount));
   return stored;
@@ -94,6 +95,7 @@ json::value SecretEntry(const Mount& mount, Declared& declared) {
     PutText(out, "gid", mount.owner.substr(colon + 1));
   }
   PutText(out, "mode", ModeText(mount.mode));
+  PutText(out, "x-variable", mount.variable);
   return out.size() == 1 ? json::value(JsonText(key)) : json::value(std::move(out));
 }
 

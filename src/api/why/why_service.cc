@@ -13,6 +13,7 @@
 #include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/hold_handlers.h"
+#include "api/stacks/maintenance_handlers.h"
 #include "api/stacks/outage.h"
 #include "api/stacks/route_mistakes.h"
 #include "api/stacks/sleep_warnings.h"
@@ -402,6 +403,7 @@ Why WhyService(const NodeView& view, const DesiredService& service) {
   why.well = found.well && DoorWords(view, service.spec).empty();
   AddMirrorToWhy(view, service, why);
   AddHoldLines(view, service, why.advice);
+  AddMaintenanceLine(view, service, why.advice);
   if (!service.fixed) {
     why.advice.push_back(LevelWords(view, service));
     if (const std::string safety = SafetyWords(view, service); !safety.empty()) {
@@ -476,6 +478,7 @@ Why WhyStack(const NodeView& view, const std::string& stack) {
   }
   for (const auto& service : view.services) {
     if (service.stack == stack) AddHoldLines(view, service, why.advice);
+    if (service.stack == stack) AddMaintenanceLine(view, service, why.advice);
   }
   AddSurvivalToWhy(view, stack, why);
   AddEvents(view, subjects, why);

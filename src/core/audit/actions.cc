@@ -38,6 +38,8 @@ constexpr AuditRule kRouteRules[] = {
     {"POST", "/v1/services/{service}/start", "start"},
     {"PUT", "/v1/services/{service}/scale", "scale"},
     {"DELETE", "/v1/services/{service}/scale", "scale auto"},
+    {"PUT", "/v1/services/{service}/maintenance", "maintenance"},
+    {"DELETE", "/v1/services/{service}/maintenance", "maintenance --undo"},
     {"PUT", "/v1/hold", "hold"},
     {"DELETE", "/v1/hold", "hold --undo"},
     {"PUT", "/v1/stacks/{stack}/hold", "hold"},

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/door/door_versions.h"
 #include "core/model/numbered.h"
 #include "core/model/sleep.h"
 #include "core/model/zone.h"
@@ -199,6 +200,21 @@ void AddAddresses(const std::vector<Found>& found, const std::vector<SummedServe
   std::ranges::sort(service.replicas);
 }
 
+// Each number of a numbered service has a version of its own, so those show no rollout.
+void AddVersions(const DoorInput& input, const DesiredService& desired, const std::vector<Found>& found,
+                 DoorService& service) {
+  const auto is_first_version = [&](const Found& f) { return f.status->spec == found.front().status->spec; };
+  if (!TakesVisitors(service) || IsNumberOfSet(desired.spec) || std::ranges::all_of(found, is_first_version))
+    return;
+  std::vector<VersionPlace> places;
+  for (const Found& f : found) {
+    if (!f.reachable || !HasPlace(*f.status)) continue;
+    const bool here = f.node == input.self;
+    places.push_back({f.status->spec, f.status->state, here, here ? ServerName(f.status->id) : f.node.Hex()});
+  }
+  service.versions = ChooseDoorVersions(desired.hash, std::move(places));
+}
+
 // Under a new name a service serves nobody yet: what is left of the old one keeps the entrance until it does.
 bool KeepsEntrance(const DoorInput& input, std::string_view name, const std::vector<Found>& found,
                    std::vector<DoorService>& services) {
@@ -217,6 +233,8 @@ bool KeepsEntrance(const DoorInput& input, std::string_view name, const std::vec
     service.tls = std::exchange(own->tls, {});
     service.http_protocol = own->http_protocol;
     service.sticky = own->sticky;
+    service.port = own->port;
+    service.compress = own->compress;
     service.ports = std::exchange(own->ports, {});
     service.networks = own->networks;
     service.any_port = own->any_port;
@@ -323,6 +341,8 @@ DoorTable BuildDoorTable(const DoorInput& input) {
     service.tls = desired.spec.tls;
     service.http_protocol = desired.spec.http_protocol;
     service.sticky = desired.spec.sticky;
+    service.port = desired.spec.container ? desired.spec.container->port : 0;
+    service.compress = desired.spec.compress;
     service.ports = desired.spec.ports;
     service.stack = desired.stack;
     service.short_name = desired.spec.short_name.empty() ? service.name : desired.spec.short_name;
@@ -341,6 +361,7 @@ DoorTable BuildDoorTable(const DoorInput& input) {
     AddAddresses(found == by_service.end() ? kNoneFound : found->second,
                  summed == input.summed.end() ? kNoneSummed : summed->second, service);
     if (found != by_service.end()) AddStarting(input, found->second, service);
+    if (found != by_service.end()) AddVersions(input, desired, found->second, service);
     if (IsNumberOfSet(desired.spec)) {
       service.set = desired.spec.set.name;
       SetParts& parts = sets[desired.spec.set.name];

@@ -346,5 +346,26 @@ TEST(DoorTable, ContainersThatStartAreListedForTheirPeersWhileNobodyServes) {
   EXPECT_EQ(c.Web().local.size(), 1u) << "one serves: nobody needs those that start";
 }
 
+TEST(DoorTable, NamesAPlaceOfEachVersionFromTheFirstStartToTheLastDrain) {
+  using testing::ElementsAre;
+  constexpr SpecHash kOld{1}, kNew{2};
+  Cluster c;
+  c.services[0].hash = kNew;
+  c.Run(1, 1).spec = kOld;
+  c.Run(2, 2).spec = kOld;
+  EXPECT_TRUE(c.Web().versions.empty());
+  const DoorVersion old_here{kOld, "", "0000000000000001"}, new_there{kNew, Id(3).Hex()};
+  c.Run(3, 3, ReplicaState::kStarting).spec = kNew;
+  EXPECT_THAT(c.Web().versions, ElementsAre(old_here, new_there));
+  c.reports[Id(3)].replicas[0].state = ReplicaState::kRunning;
+  c.reports[Id(1)].replicas[0].state = ReplicaState::kDraining;
+  EXPECT_THAT(c.Web().versions, ElementsAre(DoorVersion{kOld, Id(2).Hex(), old_here.replica}, new_there))
+      << "a replica that serves goes before one that drains";
+  c.members[Id(2)].state = MemberState::kUnreachable;
+  EXPECT_THAT(c.Web().versions, ElementsAre(old_here, new_there));
+  c.reports[Id(1)].replicas[0].state = ReplicaState::kStopping;
+  EXPECT_TRUE(c.Web().versions.empty());
+}
+
 }  // namespace
 }  // namespace hs

@@ -398,6 +398,12 @@ Writes DeployWrites(const Documents& documents, const StackSpec& stack, std::int
     writes = RemoveNotesWrites(documents, NotesOf(stack.name));
     std::erase_if(writes, [](const auto& write) { return !IsUseNoteKey(write.first); });
   }
+  // A service that is removed and added back starts anew.
+  for (const auto& [note, document] : DocumentsUnder(documents, MaintenanceNote(stack.name, "").Key())) {
+    if (!document.IsTombstone() &&
+        FindSpec(stack.services, std::string(ServiceInMaintenance(note))) == nullptr)
+      writes.emplace_back(note, std::monostate{});
+  }
   for (const Revision& revision : stacks[stack.name]) {
     const bool needed = describes_more(revision);
     const bool restarted = revision.spec() != newer.spec() && AreTheSame(documents, revision, newer);

@@ -121,6 +121,9 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
         return Decision{
             gone ? "intent.hold-removed" : "intent.hold", SubjectOfHold(*hold),
             gone ? "the hold set by 'homeostat hold' was removed" : "it was put on hold by 'homeostat hold'"};
+      if (const std::string service(ServiceInMaintenance(change.key)); !service.empty())
+        return gone ? Decision{"intent.maintenance-ended", service, "its routes serve all clients again"}
+                    : Decision{"intent.maintenance", service, "its routes answer 503 for maintenance"};
       if (TypedNote<PushedImage>::About(change.key))
         return either("image.forgotten", "image.pushed", "a pushed image was removed",
                       "an image was pushed: services on any box can use it by name");

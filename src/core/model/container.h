@@ -68,6 +68,7 @@ struct Mount {
   // Names the secret with the remaining mount options, whose digest is `content`. Empty if there is none.
   std::string secret;
   Propagation propagation = Propagation::kPrivate;  // Applies to kHostPath, and needs format 3.
+  std::string variable{};  // The environment variable that also has a kSecret's value. It needs format 6.
   friend bool operator==(const Mount&, const Mount&) = default;
 };
 

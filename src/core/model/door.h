@@ -42,6 +42,14 @@ struct DoorReplica {
   friend auto operator<=>(const DoorReplica&, const DoorReplica&) = default;
 };
 
+// One of two versions that run at once, and a place where it runs.
+struct DoorVersion {
+  SpecHash hash;
+  std::string box{};      // the server of another box; empty: this box
+  std::string replica{};  // the server of a replica on this box; empty: it has none
+  friend bool operator==(const DoorVersion&, const DoorVersion&) = default;
+};
+
 struct DoorService {
   std::string name;
   std::optional<HttpRoute> http;
@@ -69,7 +77,13 @@ struct DoorService {
   // parent service has its own entry, which lists all its numbered replicas.
   std::string set{};
   bool may_sleep = false;
-  bool holds = false;  // While no server is ready, requests are held and wake the service.
+  bool holds = false;      // While no server is ready, requests are held and wake the service.
+  std::uint16_t port = 0;  // the container's port for the routes that name no other
+  bool compress = false;
+  // None, or the outgoing and the incoming version of a rollout (core/door/door_versions.h).
+  std::vector<DoorVersion> versions{};
+  // Set during maintenance, with the addresses and networks that are still served.
+  std::optional<std::vector<std::string>> maintenance{};
   friend bool operator==(const DoorService&, const DoorService&) = default;
 };
 
@@ -81,10 +95,13 @@ struct DoorTable {
   std::vector<DoorServer> forwarders = {};
   // The fixed addresses of replicas (ReplicaIdentity), including those of replicas that do not run. Sorted.
   std::vector<std::uint32_t> reserved = {};
+  bool leaving = false;  // This box drains or shuts down, so a load balancer should stop using it.
   friend bool operator==(const DoorTable&, const DoorTable&) = default;
 };
 
 const char* ToString(ServerState state);
+
+inline bool TakesVisitors(const DoorService& service) { return service.http || !service.ports.empty(); }
 
 // The hosts that a door serves over HTTPS.
 struct DoorSites {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/model/given_address.h"
+#include "core/model/mounts.h"
 #include "core/model/numbered.h"
 #include "core/model/route_rules.h"
 #include "core/model/sleep.h"
@@ -62,6 +63,7 @@ void Describe(T& it, Visit&& visit) {
   visit("options", it.options);
   visit("secret", it.secret);
   visit("propagation", it.propagation);
+  visit("variable", it.variable);
 }
 
 template <typename T, typename Visit>
@@ -194,6 +196,10 @@ void Describe(T& it, Visit&& visit) {
   visit("rate_limit", it.rate_limit);
   visit("pattern_redirect", it.pattern_redirect);
   visit("headers", it.headers);
+  visit("deny", it.deny);
+  visit("port", it.port);
+  visit("access_log", it.access_log);
+  visit("error_page", it.error_page);
 }
 
 template <typename T, typename Visit>
@@ -265,6 +271,7 @@ void DescribeProcess(T& it, Visit&& visit) {
   visit("bus", it.bus);
   visit("bus_events", it.bus_events);
   visit("ipv4_address", it.ipv4_address);
+  visit("health_host", it.health.host);
 }
 
 template <typename T, typename Visit>
@@ -287,6 +294,7 @@ void Describe(T& it, Visit&& visit) {
   visit("sticky", it.sticky);
   visit("outliers", it.outliers);
   visit("numbering", it.numbering);
+  visit("compress", it.compress);
   if (it.scale) visit("scale_safety", it.scale->safety);
   if (it.scale) visit("scale_idle", it.scale->idle);
 }
@@ -515,6 +523,8 @@ Result<void> Check(const ServiceSpec& spec) {
     if (mount.device.starts_with('-') || mount.type.starts_with('-') ||
         !std::ranges::all_of(mount.type, IsOfAType))
       return wrong("mounts: '" + mount.type + "' and '" + mount.device + "' cannot be mounted");
+    if (!mount.variable.empty() && (mount.kind != MountKind::kSecret || !IsSecretVariable(mount.variable)))
+      return wrong("mounts: '" + mount.variable + "' cannot be the variable of " + mount.target);
   }
   const auto of_image = [](const Mount& mount) {
     return mount.kind != MountKind::kVolume && mount.kind != MountKind::kContent &&
@@ -543,7 +553,11 @@ Result<void> Check(const ServiceSpec& spec) {
     if (std::ranges::find(routes, rule.route) == routes.end())
       return wrong("route_rules: '" + rule.route.host + rule.route.path + "' is not a route of the service");
     if (const std::string why = WhyNoRule(rule); !why.empty()) return wrong("route_rules: " + why);
+    if (rule.port != 0 && (!spec.container || spec.container->port == 0))
+      return wrong("route_rules: only a container that has a port can have a route to another port");
   }
+  if (!std::ranges::all_of(spec.health.host, [](char c) { return IsOfAType(c) || c == ':'; }))
+    return wrong("health_host: '" + spec.health.host + "' is not a host name");
   if (!std::ranges::all_of(spec.sticky, IsOfAType))
     return wrong("sticky: the cookie name may contain only letters, digits, '.', '_' and '-'");
   if (!std::ranges::all_of(spec.tls.dns, IsOfAType) || spec.tls.dns.starts_with('-'))

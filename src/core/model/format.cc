@@ -110,6 +110,16 @@ std::string FirstFieldOfFormat5(const ServiceSpec& spec) {
 
 // Returns the first setting that version 0.5 does not know, as people write it; empty: none.
 std::string FirstFieldOfFormat6(const ServiceSpec& spec) {
+  for (const RouteRule& rule : spec.route_rules) {
+    if (!rule.deny.empty()) return "x-http.deny";
+    if (rule.port != 0) return "routes to several ports";
+    if (rule.access_log) return "x-http.access_log";
+    if (!rule.error_page.empty()) return "x-http.error_page";
+  }
+  if (spec.compress) return "x-http.compress";
+  if (!spec.health.host.empty()) return "x-health.host";
+  if (std::ranges::any_of(spec.mounts, [](const Mount& mount) { return !mount.variable.empty(); }))
+    return "a secret as a variable";
   return spec.cron && spec.cron->timeout != 0s ? "x-cron.timeout" : "";
 }
 
@@ -167,6 +177,9 @@ std::string WhatNeeds(const DocumentBody& body, Format format) {
   if (const auto* note = std::get_if<SecretDoc>(&body);
       note != nullptr && format == kFormatLatest && note->name == DrillNote().name)
     return "the cluster is a drill";
+  if (const auto* note = std::get_if<SecretDoc>(&body);
+      note != nullptr && format == kFormatLatest && !ServiceInMaintenance(note->name).empty())
+    return std::string(ServiceInMaintenance(note->name)) + " is in maintenance";
   if (format == kFormatLatest) return FirstUse(body, FirstFieldOfFormat6);
   if (format == kFormatFifth) return FirstUse(body, FirstFieldOfFormat5);
   if (format == kFormatFourth) return FirstUse(body, FirstFieldOfFormat4);

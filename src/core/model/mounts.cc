@@ -25,6 +25,12 @@ const std::string& SecretOf(const Mount& mount) {
   return mount.kind == MountKind::kNetwork ? mount.secret : kNone;
 }
 
+bool IsSecretVariable(std::string_view name) {
+  constexpr std::string_view kLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-";
+  return !name.empty() && name.size() <= 255 && !name.starts_with("HOMEOSTAT_") &&
+         name.find_first_not_of(kLetters) == std::string_view::npos;
+}
+
 std::string NetworkOwnerOf(const ServiceSpec& spec) {
   return spec.network_mode.starts_with(kNetworkOf) ? spec.network_mode.substr(kNetworkOf.size()) : "";
 }

@@ -16,6 +16,9 @@ bool IsOfTheBox(const Mount& mount);
 // Returns the name of the secret that the mount uses; empty if none.
 const std::string& SecretOf(const Mount& mount);
 
+// Returns whether a secret can be a variable of this name. Names that begin with HOMEOSTAT_ are the cluster's.
+bool IsSecretVariable(std::string_view name);
+
 // The prefix of a ServiceSpec::network_mode that shares another service's network.
 inline constexpr std::string_view kNetworkOf = "service:";
 // Returns the service whose network `spec` shares, or an empty string.

@@ -21,7 +21,8 @@ struct Envelope {
 };
 
 constexpr std::string_view kStackNotes = ".stack-", kMirrorNotes = ".mirror-", kMirrorEnded = "ended ";
-constexpr std::string_view kRetired = "retired-", kProviderNotes = ".provider-";
+constexpr std::string_view kRetired = "retired-", kMaintenance = "maintenance-",
+                           kProviderNotes = ".provider-";
 
 // The table: for each kind the prefix of its names, and how its fields are laid out.
 template <typename Value>
@@ -105,6 +106,13 @@ void LayOut(Envelope& note, StoppedService& stopped) {
   std::uint32_t level = stopped.level.value_or(0);
   if (!note.text.If(stopped.level.has_value(), "{}", level)) return note.text("auto");
   stopped.level = level;
+}
+
+template <>
+constexpr bool kCountsIfDamaged<Maintenance> = true;
+void LayOut(Envelope& note, Maintenance& maintenance) {
+  note.text("{}\n", maintenance.person);
+  note.text.Keyed("allow", maintenance.allowed);
 }
 
 void LayOut(Envelope& note, PulledImages& images) { note.text("{*}", images.json); }
@@ -553,6 +561,7 @@ template struct TypedNote<Origin>;
 template struct TypedNote<HasOwnAddresses>;
 template struct TypedNote<NotedIdentity>;
 template struct TypedNote<StoppedService>;
+template struct TypedNote<Maintenance>;
 template struct TypedNote<Pull>;
 template struct TypedNote<UseHistory>;
 template struct TypedNote<PulledImages>;
@@ -638,6 +647,15 @@ TypedNote<NotedIdentity> IdentityNote(std::string_view stack, std::string_view s
 }
 TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view service) {
   return {NameBelow(stack) + "stop-" + std::string(service)};
+}
+TypedNote<Maintenance> MaintenanceNote(std::string_view stack, std::string_view service) {
+  return {NameBelow(stack).append(kMaintenance).append(service)};
+}
+std::string_view ServiceInMaintenance(std::string_view note) {
+  if (note.starts_with(NotesOfStacks())) note.remove_prefix(NotesOfStacks().size() - kStackNotes.size());
+  if (!note.starts_with(kStackNotes)) return {};
+  note.remove_prefix(note.find('.', 1) + 1);
+  return note.starts_with(kMaintenance) ? note.substr(kMaintenance.size()) : std::string_view();
 }
 TypedNote<Pull> PullNote(std::string_view stack, std::string_view service) {
   return {NameBelow(stack) + "pull-" + std::string(service)};

@@ -189,6 +189,15 @@ struct StoppedService {
 };
 TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view service);
 
+// Records a `homeostat maintenance`: doors answer the service's requests with status 503. It needs format 6.
+struct Maintenance {
+  std::string person{};
+  std::vector<std::string> allowed{};  // the addresses and networks whose requests are served
+};
+TypedNote<Maintenance> MaintenanceNote(std::string_view stack, std::string_view service);
+// Returns the service if this is the name or the key of such a note, and otherwise an empty text.
+std::string_view ServiceInMaintenance(std::string_view note);
+
 // Names the document with the decision to place a service near the service with which it has most traffic
 // (Pull). A new controller can follow the stored decision before it has measured any traffic.
 TypedNote<Pull> PullNote(std::string_view stack, std::string_view service);

@@ -32,6 +32,8 @@ struct Assignment {
   std::string cause;  // Explains why the replica was placed on this node, or why it stops.
   // In a move, the old replica, which stops once `replica` is healthy. Zero otherwise.
   ReplicaId replaces{};
+  // If `replica` stops before a new version starts, that version. The order may overtake the version's document.
+  SpecHash stops_for{};
   friend bool operator==(const Assignment&, const Assignment&) = default;
 };
 

@@ -13,6 +13,7 @@ constexpr std::size_t kRuleNameMax = 64;
 constexpr std::size_t kWordMax = 1024;
 constexpr std::size_t kHeaderValueMax = 4096;
 constexpr std::size_t kHeadersMax = 32;
+constexpr std::size_t kDeniedMax = 1000;
 // Each takes a quarter of a second.
 constexpr int kBcryptCostMax = 12;
 constexpr int kRoundsMax = 500'000;
@@ -189,7 +190,7 @@ bool IsWithin(const HttpRoute& route, const HttpRoute& wide) {
 }
 
 bool KeepsOut(const RouteRule& rule) {
-  return !rule.users.empty() || !rule.from.empty() || !rule.ask.empty();
+  return !rule.users.empty() || !rule.from.empty() || !rule.ask.empty() || !rule.deny.empty();
 }
 
 RouteRule ClosedRoute(HttpRoute route) { return {.route = std::move(route), .from = {kNobody}}; }
@@ -217,7 +218,13 @@ bool JoinRules(const RouteRule& other, RouteRule& rule) {
   const bool users = join(other.users, rule.users), from = join(other.from, rule.from);
   const bool ask = join(other.ask, rule.ask), headers = join(other.ask_headers, rule.ask_headers);
   const bool strip = join(other.strip, rule.strip), redirect = join(other.redirect, rule.redirect);
+  for (const std::string& network : other.deny) {
+    if (std::ranges::count(rule.deny, network) == 0) rule.deny.push_back(network);
+  }
   // These keep nobody out, so the first one counts.
+  if (rule.port == 0) rule.port = other.port;
+  if (rule.error_page.empty()) rule.error_page = other.error_page;
+  rule.access_log = rule.access_log || other.access_log;
   if (rule.timeout == 0s) rule.timeout = other.timeout;
   if (rule.rate_limit == RateLimit{}) rule.rate_limit = other.rate_limit;
   if (rule.pattern_redirect == PatternRedirect{}) rule.pattern_redirect = other.pattern_redirect;
@@ -231,9 +238,13 @@ std::string WhyNoRule(const RouteRule& rule) {
     if (colon == 0 || colon == std::string::npos || !IsName(user))
       return "each user must have the form NAME:HASH";
   }
-  for (const std::string& network : rule.from) {
-    if (!IsNetwork(network)) return "'" + network + "' is neither an address nor a network like 10.0.0.0/8";
+  for (const auto* networks : {&rule.from, &rule.deny}) {
+    for (const std::string& network : *networks) {
+      if (!IsNetwork(network)) return "'" + network + "' is neither an address nor a network like 10.0.0.0/8";
+    }
   }
+  if (rule.deny.size() > kDeniedMax) return "`deny` may list at most 1000 addresses and networks";
+  if (rule.error_page.size() > kErrorPageBytesMax) return "an error page may have at most 14 KB";
   if (!IsVisible(rule.strip) || !(rule.route.path + "/").starts_with(rule.strip + "/"))
     return "'" + rule.strip + "' is not the start of the path " + rule.route.path;
   if (!rule.ask.empty() && (!rule.ask.starts_with("http://") || !IsVisible(rule.ask)))

@@ -31,6 +31,7 @@ struct HealthCheck {
   Duration timeout = 2s;
   Duration start_period = 0s;  // Failures this soon after the start do not count.
   std::uint32_t retries = 3;   // consecutive failures that make a healthy replica unhealthy
+  std::string host{};  // The Host header of a kHttp check; empty: the replica's address. It needs format 6.
   friend bool operator==(const HealthCheck&, const HealthCheck&) = default;
 };
 
@@ -99,6 +100,11 @@ struct RouteRule {
   PatternRedirect pattern_redirect{};
   // Response headers to set, sorted. An empty value removes the header.
   std::vector<std::pair<std::string, std::string>> headers{};
+  // The following fields need document format 6.
+  std::vector<std::string> deny{};  // The client addresses and networks refused, even if `from` has them.
+  std::uint16_t port = 0;           // the container's port for this route; 0: ContainerSpec::port
+  bool access_log = false;
+  std::string error_page{};  // the HTML for the door's own 502, 503 and 504; empty: a line of text
   friend bool operator==(const RouteRule&, const RouteRule&) = default;
 };
 
@@ -400,6 +406,7 @@ struct ServiceSpec {
   OutlierPolicy outliers;
   Numbering numbering = Numbering::kNone;
   std::string ipv4_address{};  // the single replica's fixed address; empty: the cluster chooses
+  bool compress = false;  // Responses are compressed for clients that accept it. It needs document format 6.
   // The following fields are computed. They are not stored, and do not affect the version's hash.
   NumberedSet set{};
   // The replica's fixed host name and address. It is filled in only when a replica is started.

@@ -81,6 +81,7 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now, const DiskSt
       lan_(Prng(Mix64(boot.seed + 2))),
       company_(boot.node, boot.peers),
       asks_lan_(boot.asks_lan),
+      is_load_balanced_(boot.is_load_balanced),
       intent_(tunables, boot.node, std::move(boot.documents), now),
       sync_(intent_.documents(), wanted_, now.mono, !boot.peers.empty(), !boot.replicas.empty()),
       board_(tunables, boot.node, boot.boot_counter),

@@ -281,6 +281,7 @@ class Node::Impl {
   LanSearch lan_;
   Company company_;
   const bool asks_lan_;
+  const bool is_load_balanced_;
   bool hears_straight_ = true;  // The datagram being processed arrived without a relay.
 
   // The desired and the observed state of the cluster:

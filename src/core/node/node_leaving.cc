@@ -24,7 +24,10 @@ void Node::Impl::Apply(const LeaveRequested& input) {
 // A node that already stops its work to leave for good goes on with that.
 void Node::Impl::BeginShutdown(bool at_once) {
   if (departure_.FollowsNobody()) return;
-  if (!shutdown_.Ask(now_.mono + (at_once ? Duration{} : tunables_.rollout_deadline))) return;
+  if (!shutdown_.Ask(now_.mono + (at_once ? Duration{} : tunables_.rollout_deadline),
+                     now_.mono + (at_once || !is_load_balanced_ ? Duration{} : kLoadBalancerPatience)))
+    return;
+  dirty_.serving = true;   // for the door's health check
   dirty_.statuses = true;  // for the start note
   Emit({"member.shutdown", meta_.name, "its box shuts down: work moves to other boxes, and the rest stops"});
   Supervise(BoxShutsDown{StopOrderOf(wanted_.services(), supervisor_)});

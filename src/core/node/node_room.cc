@@ -21,7 +21,10 @@ void Node::Impl::Apply(const RoomNeeded& input) {
       facts.running.insert(status.spec);
   }
   RoomPlan plan = PlanRoom(input, facts);
-  if (plan.answer.declined) local_bundles_.Decline(now_.mono, input.digest);
+  if (plan.answer.declined) {
+    local_bundles_.Decline(now_.mono, input.digest);
+    Supervise(BundleFailed{input.digest, "it does not fit on the disk", true});
+  }
   for (const Digest& digest : plan.bundles) {
     local_bundles_.Drop(now_.mono, digest);
     RemoveBundle(digest);

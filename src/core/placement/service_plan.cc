@@ -240,10 +240,13 @@ ReplicaId ServicePlan::SurvivorFor(const Piece& victim) const {
 }
 
 void ServicePlan::Emit(const std::string& name, std::vector<Piece>& pieces) {
+  const bool is_wanted = service_ != nullptr && service_->spec.name == name && service_->replicas > 0;
   for (Piece& piece : pieces) {
+    const bool makes_way = is_wanted && piece.survivor == piece.id && piece.spec != service_->hash;
     draft_.nodes[fleet_.MemberOf(piece.box).id].push_back(
         {piece.id, name, piece.spec, piece.survivor, std::move(piece.cause),
-         piece.prior == nullptr ? ReplicaId{} : piece.prior->replaces});
+         piece.prior == nullptr ? ReplicaId{} : piece.prior->replaces,
+         makes_way ? service_->hash : SpecHash{}});
   }
 }
 

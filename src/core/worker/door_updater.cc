@@ -9,6 +9,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/identities.h"
 #include "core/model/notes.h"
+#include "core/model/shutdown_label.h"
 #include "core/network/kept_addresses.h"
 #include "core/network/peers.h"
 #include "core/worker/teardown.h"
@@ -89,6 +90,23 @@ void HideFillingServices(const Documents& documents, const std::vector<DesiredSe
   }
 }
 
+// The own port of an old replica may be that of a route that is gone, and whose guards are gone with it.
+void UseWantedPortOfOldReplicas(const Sight& sight, const DoorReports& reports, DoorTable& table) {
+  const auto own = reports.find(sight.self);
+  if (own == reports.end()) return;
+  for (const ReplicaStatus& status : own->second->replicas) {
+    const auto spec = sight.wanted.specs().find(status.spec);
+    if (spec == sight.wanted.specs().end() ||
+        std::ranges::none_of(spec->second.route_rules, &RouteRule::port))
+      continue;
+    const auto service = std::ranges::find(table.services, status.service, &DoorService::name);
+    if (service == table.services.end() || service->port == 0) continue;
+    for (DoorServer& server : service->local) {
+      if (ReplicaOf(server.name) == status.id) server.address.port = service->port;
+    }
+  }
+}
+
 DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
   DoorReports reports;
   for (const auto& [key, record] : sight.board.RecordsOf(RecordKind::kNodeReport))
@@ -100,6 +118,7 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
                                     .services = ending.empty() ? sight.wanted.services() : with_ending,
                                     .reports = reports,
                                     .summed = ServingElsewhere(sight, reports)});
+  UseWantedPortOfOldReplicas(sight, reports, table);
   HideFillingServices(sight.documents, sight.wanted.services(), table.services);
   const auto keeps = [&](const std::string& stack) {
     return !OwnAddressesNote(stack).In(sight.documents) &&
@@ -108,6 +127,13 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
   AddIdentities(sight.documents, ending.empty() ? sight.wanted.services() : with_ending, table);
   GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());
+  for (DoorService& service : table.services) {
+    if (!TakesVisitors(service)) continue;
+    if (auto maintenance = MaintenanceNote(service.stack, service.name).In(sight.documents))
+      service.maintenance = std::move(maintenance->allowed);
+  }
+  const Member* self = sight.members.Find(sight.self);
+  table.leaving = sight.drained.contains(sight.self) || (self != nullptr && IsShuttingDown(*self->meta));
   table.forwarders = ChooseForwarders(sight.members, sight.self);
   return table;
 }

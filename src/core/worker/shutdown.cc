@@ -24,7 +24,8 @@ bool HasOtherPlace(const Sight& sight, const std::set<NodeId>& closed, const Des
 
 }  // namespace
 
-bool Shutdown::Ask(Time deadline) {
+bool Shutdown::Ask(Time deadline, Time end_not_before) {
+  end_not_before_ = std::min(end_not_before_, end_not_before);
   if (stage_ > Stage::kMoving) return false;
   move_until_ = std::min(move_until_, deadline);
   return std::exchange(stage_, Stage::kMoving) == Stage::kRunning;
@@ -48,12 +49,13 @@ Shutdown::Next Shutdown::StepMoving(const Input& input) {
   if (!input.moving.empty() && input.now < NextDeadline()) return Next::kNothing;
   stage_ = Stage::kStopping;
   move_until_ = kNever;
-  due_at_ = input.has_processes ? kNever : input.now + kLastReportTime;
+  due_at_ = input.has_processes ? kNever : std::max(end_not_before_, input.now + kLastReportTime);
   return Next::kStopWork;
 }
 
 Shutdown::Next Shutdown::StepStopping(const Input& input) {
-  due_at_ = input.has_processes ? kNever : std::min(due_at_, input.now + kLastReportTime);
+  due_at_ = input.has_processes ? kNever
+                                : std::min(due_at_, std::max(end_not_before_, input.now + kLastReportTime));
   if (input.now < due_at_) return Next::kNothing;
   stage_ = Stage::kEnded;
   due_at_ = kNever;

@@ -20,6 +20,9 @@
 
 namespace hs {
 
+// A door that a load balancer checks serves on for this long after its check begins to fail.
+inline constexpr Duration kLoadBalancerPatience = 10s;
+
 class Shutdown {
  public:
   enum class Stage : std::uint8_t { kRunning, kMoving, kStopping, kEnded };
@@ -35,7 +38,8 @@ class Shutdown {
 
   // Requests the shutdown, and lets work move to other boxes until `deadline`. A later call can only shorten
   // the deadline. Returns true on the first call.
-  bool Ask(Time deadline);
+  // The node does not end before `end_not_before`, which a later call can only bring forward too.
+  bool Ask(Time deadline, Time end_not_before = {});
   Next Step(const Input& input);
 
   Stage stage() const { return stage_; }
@@ -48,6 +52,7 @@ class Shutdown {
 
   Stage stage_ = Stage::kRunning;
   Time move_until_ = kNever;
+  Time end_not_before_ = kNever;
   // The end of the current wait, either for capacity on other boxes or for this node's last report to spread.
   Time due_at_ = kNever;
 };

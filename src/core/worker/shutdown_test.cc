@@ -33,6 +33,17 @@ TEST(Shutdown, OnlyALastingShortageOfAllThatIsLeftEndsTheWait) {
   EXPECT_EQ(shutdown.Step({kAskedAt + 11s, {"web"}, no_room}), Shutdown::Next::kStopWork);
 }
 
+TEST(Shutdown, ALoadBalancerGetsTimeToNoticeUnlessAPersonInsists) {
+  Shutdown shutdown;
+  shutdown.Ask(kAskedAt + 60s, kAskedAt + 10s);
+  EXPECT_EQ(shutdown.Step({kAskedAt}), Shutdown::Next::kStopWork);
+  EXPECT_EQ(shutdown.Step({kAskedAt + 1s}), Shutdown::Next::kNothing);
+  EXPECT_EQ(shutdown.NextDeadline(), kAskedAt + 10s);
+  shutdown.Ask(kAskedAt + 2s, kAskedAt + 2s);
+  shutdown.Step({kAskedAt + 2s});
+  EXPECT_EQ(shutdown.Step({kAskedAt + 3s}), Shutdown::Next::kEnd);
+}
+
 // A caller and its dependency, found running. Neither ends by itself.
 class SupervisorAtShutdown : public ::testing::Test {
  protected:

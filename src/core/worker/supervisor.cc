@@ -117,6 +117,7 @@ Time Supervisor::NextDeadline() const {
   Time next = kNever;
   for (const auto& [id, own] : owns_) {
     next = std::min({next, own.start_at, own.signal_at, own.kill_at, TimeoutAt(own)});
+    if (own.image_wait.is_active) next = std::min({next, own.image_wait.until, own.image_wait.ask_at});
     if (!IsWatched(own)) continue;
     next = std::min(next, own.probe != 0 ? own.probe_lost_at : own.next_probe);
   }
@@ -155,6 +156,8 @@ void Supervisor::Apply(Now now, const SliceReceived& input) {
     if (order != orders.end()) {
       own.stop_survivor = order->second->stop_survivor;
       own.stop_cause = order->second->cause;
+      if (own.stops_for != order->second->stops_for) own.stops_for_since = now.mono;
+      own.stops_for = order->second->stops_for;
     } else if (own.status.state != ReplicaState::kStopping) {
       own.stop_survivor = {};  // whoever governs now did not ask for it
     }
@@ -273,6 +276,7 @@ void Supervisor::Apply(Now now, const BundleReady& input) {
 void Supervisor::Apply(Now now, const BundleFailed& input) {
   bundles_.erase(input.digest);
   fetching_.erase(input.digest);
+  if (input.lacks_room) StopAwaitingBundle(now, input.digest);
   for (auto& [id, own] : owns_) {
     const bool waits = own.status.state == ReplicaState::kPreparing && own.process == Process::kNone;
     if (!waits || !Needs(own.spec, input.digest)) continue;
@@ -306,7 +310,8 @@ void Supervisor::Advance(Now now, Own& own) {
 }
 
 void Supervisor::WeighStop(Now now, Own& own) {
-  if (shutdown_ && WeighShutdown(now, own)) return;
+  own.image_wait.is_active = !shutdown_ && AwaitsNewImage(now, own);
+  if (own.image_wait.is_active || (shutdown_ && WeighShutdown(now, own))) return;
   const bool allowed =
       own.stop_survivor && (own.stop_survivor == own.status.id || healthy_.contains(own.stop_survivor));
   if (allowed && !IsEnding(own.status.state)) {

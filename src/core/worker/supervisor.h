@@ -83,6 +83,12 @@ struct OthersAway {
   friend bool operator==(const OthersAway&, const OthersAway&) = default;
 };
 
+// The version that a service should run.
+struct WantedVersion {
+  SpecHash hash;
+  std::shared_ptr<const ServiceSpec> spec;
+  NodeId box;  // The box that has the service's data, or zero.
+};
 // Per-service settings that come from the cluster's documents, and are not part of a ServiceSpec.
 struct ServiceRules {
   // The services under `homeostat hold`, which are not restarted for failing health checks.
@@ -93,6 +99,8 @@ struct ServiceRules {
   std::set<std::string> migrations = {};  // The services that are migrations (core/model/migration.h).
   // Maps each version of a migration or scheduled run that has failed for good to the reason.
   std::map<SpecHash, std::string> failed_runs = {};
+  // By service, for those that need bundles and should have a replica.
+  std::map<std::string, WantedVersion> versions = {};
 };
 ServiceRules RulesOfServices(const std::vector<DesiredService>& services);
 
@@ -138,10 +146,11 @@ struct ReplicaHangs {
 };
 
 // At startup, the caller also passes one BundleReady for each bundle that is already on disk.
-using SupervisorInput = std::variant<Tick, ReplicaHangs, SliceReceived, SurvivorHealth, OthersAway,
-                                     ReplicaStarted, ReplicaStartFailed, ReplicaExited, ProbeResult,
-                                     ReplicaIdle, ReplicaBusy, BundleReady, BundleFailed, BundleDropped,
-                                     BoxShutsDown, VolumesWithdrawn, SpecRevised, ReplicaMemoryKills>;
+using SupervisorInput =
+    std::variant<Tick, ReplicaHangs, SliceReceived, SurvivorHealth, OthersAway, ReplicaStarted,
+                 ReplicaStartFailed, ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy, BundleReady,
+                 BundleFailed, BundleDropped, BoxShutsDown, VolumesWithdrawn, SpecRevised, ReplicaMemoryKills,
+                 ImageUnpacked>;
 
 // Asks the caller to download the bundle, and to answer with BundleReady or BundleFailed. After a failure,
 // the request is repeated with back-off.
@@ -158,7 +167,7 @@ struct ReplicaChanged {
 };
 
 using SupervisorOutput = std::variant<StartReplica, SignalReplica, KillReplica, ForgetReplica, ProbeReplica,
-                                      NeedBundle, ReplicaChanged>;
+                                      NeedBundle, ReplicaChanged, UnpackImage>;
 
 // Returns whether doors should send requests to the replica. It must have been healthy since its start, or
 // have been adopted and not failed `retries` consecutive checks since.
@@ -195,6 +204,15 @@ class Supervisor {
   // Greater codes stand for a failed start, or for a signal such as that of a shutdown.
   static constexpr int kOwnExitCodeMax = 126;
 
+  // A replica that stops before its new version starts serves until that version's code is ready (supervisor_image.cc).
+  struct ImageWait {
+    SpecHash version{};
+    Time until{};
+    Time ask_at = kNever;  // when missing bundles are requested again
+    bool is_unpacking = false;
+    bool is_active = false;  // The last step held the stop back.
+  };
+
   struct Own {
     ServiceSpec spec;
     ReplicaStatus status;
@@ -215,6 +233,9 @@ class Supervisor {
     // is zero.
     ReplicaId stop_survivor;
     std::string stop_cause;
+    SpecHash stops_for;  // Assignment::stops_for
+    Time stops_for_since{};
+    ImageWait image_wait;
     Time signal_at = kNever;  // When the drain ends and the stop signal is due.
     bool idle = false;        // The drain ends early, since no request is left.
     // The draining replica still has requests, so the drain may be extended to its stop grace period.
@@ -295,6 +316,7 @@ class Supervisor {
   }
   void Apply(Now now, const BundleReady& input);
   void Apply(Now now, const BundleFailed& input);
+  void Apply(Now now, const ImageUnpacked& input);
   void Apply(Now, const BundleDropped& input) { bundles_.erase(input.digest); }
   void Apply(Now, const BoxShutsDown& input) { shutdown_ = input; }
   void Apply(Now now, const VolumesWithdrawn& input);
@@ -305,6 +327,8 @@ class Supervisor {
   void Adopt(Now now, const AdoptedReplica& adopted);
   void Advance(Now now, Own& own);
   void WeighStop(Now now, Own& own);
+  bool AwaitsNewImage(Now now, Own& own);
+  void StopAwaitingBundle(Now now, const Digest& digest);
   void BeginStop(Now now, Own& own);
   bool StopsAll() const { return shutdown_ && shutdown_->stops_all; }
   static bool IsAwaited(const Own& own);

@@ -36,6 +36,10 @@ ServiceRules RulesOfServices(const std::vector<DesiredService>& services) {
         IsMigration(service.spec, services, &DesiredService::spec))
       rules.migrations.insert(service.spec.name);
     if (!service.failed_run.empty()) rules.failed_runs.emplace(service.hash, service.failed_run);
+    if (service.replicas > 0 && !service.held) {
+      rules.versions[service.spec.name] = {service.hash, std::make_shared<const ServiceSpec>(service.spec),
+                                           service.group.box};
+    }
   }
   return rules;
 }

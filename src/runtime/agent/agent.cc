@@ -212,6 +212,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   std::erase_if(boot.peers,
                 [&](const auto& peer) { return peer.first == identity_.node || peer.second == advertised_; });
   boot.asks_lan = options_.discovery;
+  boot.is_load_balanced = !options_.door_health.empty();
   boot.seed = RandomU64();
   const DiskStart start = KeepDiskStart(directory_, identity_, boot.documents);
   const BoxBoot parts = MakeParts(boot.documents);

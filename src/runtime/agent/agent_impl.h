@@ -209,6 +209,7 @@ class Agent : public ApiBackend {
   }
   void Do(ProbeReplica& output) { processes_->Probe(output); }
   void Do(FetchBundle& output) { bundles_->Do(output); }
+  void Do(UnpackImage& output) { bundles_->Do(output); }
   void Do(DropBundle& output) { bundles_->Do(output); }
   void Do(RoomFreed& output) { bundles_->room().Do(output); }
   void Do(DropVolume& output) { volumes_->Drop(output.name, output.erase); }

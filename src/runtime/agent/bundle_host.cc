@@ -122,6 +122,14 @@ void BundleHost::UnpackImages() {
   boost::asio::post(unpacking_, [containers] { containers->layers().Settle(); });
 }
 
+void BundleHost::Do(UnpackImage& output) {
+  boost::asio::post(unpacking_, [this, containers = containers_, order = std::move(output)] {
+    if (containers->WhyNot().empty())
+      (void)containers->layers().Ensure(ContainerRunner::LayersOf(*order.spec));
+    boost::asio::post(box_.loop(), [this, version = order.version] { box_.Feed(ImageUnpacked{version}); });
+  });
+}
+
 // Answered when a second node holds the bundle as well, or after a while: what was uploaded must outlive this
 // box.
 void BundleHost::Adopt(Digest digest, std::filesystem::path file, std::function<void(Result<void>)> done) {
@@ -192,7 +200,7 @@ void BundleHost::FetchWithRoom(std::shared_ptr<FetchBundle> fetch, std::size_t n
   room_.ClaimLater(RoomPurpose::kFetch, fetch->digest, bytes, [this, fetch, next](Result<RoomClaim> claim) {
     if (claim && *claim) return FetchNext(fetch, next, "", *std::move(claim));
     fetches_.erase(fetch->digest);
-    if (!claim) box_.Feed(BundleFailed{fetch->digest, claim.error().message});
+    if (!claim) box_.Feed(BundleFailed{fetch->digest, claim.error().message, true});
   });
 }
 

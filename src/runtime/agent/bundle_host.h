@@ -28,6 +28,7 @@ class BundleHost {
     containers_.reset();
   }
   void Do(FetchBundle& output);
+  void Do(UnpackImage& output);
   void Do(DropBundle& output);
   void Adopt(Digest digest, std::filesystem::path file, std::function<void(Result<void>)> done);
   void FindRemovals(std::vector<PreloadChange> changes, std::string volumes, std::string scratch,

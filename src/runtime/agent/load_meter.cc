@@ -134,6 +134,8 @@ Result<void> LoadMeter::Open() {
         if (!telemetry_.traffic().has_base_line()) CountEarlyFailure(line, ClusterNow().wall_ms, recorder_);
       },
       [requests](const std::vector<WorkerStats>& workers) { requests->RecordCounts(workers); });
+  telemetry_.ObserveAccess(
+      [this, requests](std::string_view line) { requests->RecordAccessLine(box_.node(), line); });
   telemetry_.ObserveClients([fails = false]() mutable {
     auto sockets = ListPeerClosedSockets();
     if (!std::exchange(fails, !sockets) && !sockets)

@@ -29,6 +29,7 @@ struct AgentOptions {
       proxy_protocol;              // addresses and networks whose connections begin with a PROXY header
   std::uint32_t door_threads = 0;  // cores that requests may take; 0: half of the box's, 8 at most
   std::optional<std::uint32_t> door_headers_kb;
+  std::string door_health;           // the path that a load balancer checks; empty: none
   std::optional<Endpoint> tls_door;  // where HTTPS enters; nothing: the door's address, port 443 or 8443
   std::string acme_server = "https://acme-v02.api.letsencrypt.org/directory";
   std::string name;  // empty: the advertised address without its port

@@ -68,6 +68,7 @@ Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoi
   config_.threads = options.door_threads != 0 ? options.door_threads
                                               : std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U);
   config_.headers_kb = options.door_headers_kb.value_or(config_.headers_kb);
+  config_.health_path = options.door_health;
   config_.advertised = advertised;
   config_.inbound_ip = listen.ip;
   config_.inbound_first = static_cast<std::uint16_t>(listen.port + 1);

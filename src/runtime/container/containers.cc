@@ -72,6 +72,16 @@ std::string HostsOf(const ContainerSpec& spec, const std::string& hostname) {
   return hosts;
 }
 
+// Writes the file into `folder`, which is on no disk, and makes `link` lead there.
+Result<void> WriteInMemory(const fs::path& folder, const fs::path& link, const std::string& text) {
+  if (auto written = ReplaceFile(folder / link.filename(), text, 0600); !written) return written;
+  std::error_code error;
+  fs::remove(link, error);
+  fs::create_symlink(folder / link.filename(), link, error);
+  if (error) return SystemError(link, error.value());
+  return {};
+}
+
 }  // namespace
 
 ContainerRunner::ContainerRunner(ContainerOptions options)
@@ -203,6 +213,13 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
   ServiceSpec own = AsVariant(spec, OwnArchitecture());
   for (const auto& [name, value] : own.environment)
     place.environment.push_back(name + "=" + FillTemplates(value, names));
+  const auto secrets = SecretVariables(spec, SecretsFolder(options_.node, id));
+  if (!secrets) return std::unexpected(secrets.error());
+  for (const std::string& variable : *secrets) {
+    const std::string name = variable.substr(0, variable.find('=') + 1);
+    std::erase_if(place.environment, [&](const std::string& entry) { return entry.starts_with(name); });
+    place.environment.push_back(variable);
+  }
   if (!Has(place.environment, "PATH")) place.environment.emplace_back(kPath);
   if (!Has(place.environment, "HOME")) place.environment.push_back("HOME=" + place.user.home);
   if (!Has(place.environment, "HOSTNAME")) place.environment.push_back("HOSTNAME=" + place.hostname);
@@ -224,7 +241,9 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
   if (container.init) binds.push_back({options_.shim, kInitPath, true});
   place.binds.insert(place.binds.begin(), binds.begin(), binds.end());  // a mount of the service hides them
   own.ulimits = WithinReach(spec.ulimits, (place.capabilities >> CAP_SYS_RESOURCE & 1) != 0);
-  written = ReplaceFile(dir / "config.json", RuntimeConfig(own, place), 0666);
+  written = secrets->empty() ? ReplaceFile(dir / "config.json", RuntimeConfig(own, place), 0666)
+                             : WriteInMemory(SecretsFolder(options_.node, id), dir / "config.json",
+                                             RuntimeConfig(own, place));
   if (!written) return std::unexpected(written.error());
 
   Launch launch;

@@ -14,6 +14,7 @@
 #include <cstdio>
 
 #include "runtime/os/files.h"
+#include "wire/names.h"
 
 namespace hs {
 namespace {
@@ -78,6 +79,26 @@ Result<std::vector<Bind>> SecretBinds(const ServiceSpec& spec, const std::vector
     binds.push_back({path, mount.target, true});
   }
   return binds;
+}
+
+// A file of one line ends with a line break, which is no part of a password.
+Result<std::vector<std::string>> SecretVariables(const ServiceSpec& spec, const fs::path& folder) {
+  constexpr std::size_t kVariableBytesMax = 100 << 10;  // Linux takes 128 KB for a name and its value.
+  std::vector<std::string> variables;
+  int number = -1;
+  for (const Mount& mount : spec.mounts) {
+    number += mount.kind == MountKind::kSecret;
+    if (mount.variable.empty()) continue;
+    auto value = ReadFile(folder / std::to_string(number));
+    if (!value) return Fail(Reaction::kRetryLater, fmt::format("secret {} cannot be read", mount.source));
+    if (value->ends_with('\n')) value->resize(value->size() - (value->ends_with("\r\n") ? 2 : 1));
+    if (!IsText(*value, kVariableBytesMax))
+      return BadInput(
+          fmt::format("secret {} cannot be the variable {}: it must be UTF-8 text of at most 100 KB",
+                      mount.source, mount.variable));
+    variables.push_back(mount.variable + "=" + *value);
+  }
+  return variables;
 }
 
 }  // namespace hs

@@ -25,4 +25,8 @@ std::filesystem::path SecretsFolder(const NodeId& node, ReplicaId id);
 Result<std::vector<Bind>> SecretBinds(const ServiceSpec& spec, const std::vector<SecretDoc>& secrets,
                                       const OpenSecretDoc& open, const std::filesystem::path& folder);
 
+// Returns NAME=VALUE for each secret that is a variable too, from the files that SecretBinds has written.
+Result<std::vector<std::string>> SecretVariables(const ServiceSpec& spec,
+                                                 const std::filesystem::path& folder);
+
 }  // namespace hs

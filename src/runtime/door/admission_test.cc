@@ -1,10 +1,14 @@
 // The rules of a backend of replicas, on a real HAProxy.
 #include "runtime/door/admission.h"
 
+#include <fmt/format.h>
+
 #include "runtime/door/answers.h"
 #include "runtime/door/door_fixture_test.h"
 #include "runtime/door/server_counts.h"
 #include "runtime/door/stats.h"
+#include "runtime/os/files.h"
+#include "runtime/os/unix_socket.h"
 
 namespace hs {
 namespace {
@@ -107,6 +111,36 @@ TEST_F(DoorWorld, PathsOfOneShapeAreOneKind) {
   EXPECT_TRUE(is_new("/static/css/site.css"));
   EXPECT_FALSE(is_new("/static/a/b/c/print.css"));
   EXPECT_TRUE(is_new("/static/css/site.php"));
+}
+
+TEST_F(DoorWorld, AnAddressThatFloodsAtOneDoorGetsNoRoomOfOthersThroughAnother) {
+  Box& box = MakeBox(1);
+  const DoorServer one = StartReplica("r1", 1, 20001);
+  Apply(box, Web({one}, {one}));
+  ASSERT_TRUE(Eventually([&] { return Ask(box.config.door, "/").status == 200; })) << StatusOf(box);
+  OnLoop([&] { box.door.reset(); });  // no agent: the numbers stay as they are set here
+  ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 1"));
+  ASSERT_TRUE(Tell(box, "set map " + RoomsPath(box.config) + " web 2"));
+  std::vector<Fd> doors;
+  const auto send_as_door = [&](const char* client, const char* rank) {
+    const std::string request = fmt::format(
+        "POST /hang HTTP/1.1\r\nHost: any\r\nContent-Length: 0\r\nX-Real-IP: {}\r\nX-Homeostat-Service: "
+        "web,{}\r\n\r\n",
+        client, rank);
+    doors.push_back(ConnectUnix(OwnSocketPath(box.config), 0));
+    ASSERT_TRUE(WriteAll(doors.back().get(), request));
+  };
+  const auto counted = [&] { return ParseStats(AskWorker(box, "show stat in_web 2 -1")).value().at(0); };
+  const std::uint64_t before = counted().arrived;
+  for (const char* rank : {"2", "2", "2", "", "", ""}) {
+    send_as_door("192.0.2.1", rank);
+    ASSERT_TRUE(Eventually([&] { return counted().arrived == before + doors.size(); }));
+  }
+  EXPECT_EQ(counted().queued, 2U);
+  send_as_door("192.0.2.1", "2");
+  send_as_door("192.0.2.2", "");
+  EXPECT_TRUE(Eventually([&] { return counted().queued == 3; })) << "another client";
+  KillReplica("r1");
 }
 
 }  // namespace

@@ -58,12 +58,14 @@ void AnswerSampler::Look(Time now, const ReplicaLook& tick, std::uint32_t answer
       counts.abandoned = std::min(static_cast<std::uint32_t>(tick.given_up), sample_.waiting);
     counts.errors = std::min(CounterRise(before.statuses, failures.statuses), answered) + broken;
     counts.client_errors = std::min(CounterRise(before.client_errors, failures.client_errors), answered);
+    const std::uint32_t repeated = TakeFromTable(tick.repeated, counts.client_errors, repeated_early_);
+    counts.client_errors -= repeated;
     counts.unauthorized = TakeFromTable(tick.unauthorized, counts.client_errors, unauthorized_early_);
     counts.unavailable = TakeFromTable(tick.unavailable, counts.errors - broken, unavailable_early_);
     // The port may not be open yet. HAProxy does not count why it retried a request at another replica.
     counts.unavailable +=
         broken - final_failures + std::min(CounterRise(before.refused, failures.refused), final_failures);
-    counts.requests = answered + broken + counts.abandoned;
+    counts.requests = answered - repeated + broken + counts.abandoned;
   }
   for (const TimedAnswers& answers : tick.answers) {
     const auto within =

@@ -41,7 +41,7 @@ class AnswerSampler {
   FailureCount failures_;
   ReplicaSample sample_;
   // The table had counted these at the last look, and the server's counters not yet.
-  std::uint32_t unavailable_early_ = 0, unauthorized_early_ = 0;
+  std::uint32_t unavailable_early_ = 0, unauthorized_early_ = 0, repeated_early_ = 0;
   bool told_waiting_ = false;
   Time silent_since_ = kNever;  // requests have waited in it since then, and none was answered
 };

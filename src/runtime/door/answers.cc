@@ -15,6 +15,8 @@ constexpr int kUncountedClass = 3;  // below 10 ms
 constexpr int kUncountedMicroseconds = 10'000;
 constexpr int kUncountedBytes = 16 << 10;  // sent at once, so it does not last
 constexpr int kUnauthorizedClasses = 100;  // is added to the class of an answer with status 401
+constexpr int kRepeatedClasses =
+    200;  // and to that of a 404 that another replica has given before (versions.h)
 
 constexpr double kAnswerClassRatio = 2.1544;
 // Bodies that begin and end within a longer time between two looks are not seen.
@@ -56,7 +58,7 @@ std::string RenderAnswersTable() {
 // An interim answer (100, 103) is left out too: its request is not answered yet. A length of 0 may belong to a 101.
 std::string RenderUncountedAnswers() {
   return fmt::format(
-      R"(  http-response allow if !{{ var(txn.kind) -m found }} !crowded {{ date(0,us),sub(txn.begin) lt {} }} {{ res.hdr_val(content-length) 1:{} }} !{{ status 401 502:504 }}
+      R"(  http-response allow if !{{ var(txn.kind) -m found }} !crowded {{ date(0,us),sub(txn.begin) lt {} }} {{ res.hdr_val(content-length) 1:{} }} !{{ status 401 502:504 }} !{{ var(txn.version) -m found }}
   http-response allow if {{ status 100 102:199 }}
 )",
       kUncountedMicroseconds, kUncountedBytes);
@@ -71,11 +73,12 @@ std::string RenderAnswerCounting() {
   http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.took),mul(txn.took),mul(txn.took),concat(),length]
   http-response set-var-fmt(txn.answer) %b/%s/-%[var(txn.answer),field(3,/)] if {{ status 502:504 }}
   http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.answer),field(3,/),add({1})] if {{ status 401 }}
+  http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.answer),field(3,/),add({2})] if {{ status 404 }} {{ var(txn.version) -m found }}
   http-response track-sc2 var(txn.answer),concat(s,txn.kind) table {0} if stream
   http-response track-sc2 var(txn.answer),concat(o,txn.kind) table {0} unless stream
   http-response sc-set-gpt0(2) sc2_get_gpt0,add(txn.took)
 )",
-                     kAnswersTable, kUnauthorizedClasses);
+                     kAnswersTable, kUnauthorizedClasses, kRepeatedClasses);
 }
 
 Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text) {
@@ -136,7 +139,8 @@ ReplicaLook AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now
       if (row.open_ended) kind.seconds += open * std::min(seconds, kLongLook);
     }
     if (answers == 0) continue;
-    if (row.time_class >= kUnauthorizedClasses) look.unauthorized += answers;
+    if (row.time_class >= kUnauthorizedClasses)
+      (row.time_class >= kRepeatedClasses ? look.repeated : look.unauthorized) += answers;
     if (row.time_class < 0) look.unavailable += answers;
     if (is_late && row.time_class > 0 && known.Lasts(row.kind)) {
       look.lasted += answers;

@@ -30,7 +30,8 @@ std::string RenderUncountedAnswers();
 std::string RenderAnswerCounting();
 
 struct AnswerRow {
-  int time_class = 0;       // It is negated for status 502 to 504, and raised by 100 for status 401.
+  int time_class =
+      0;  // It is negated for status 502 to 504, raised by 100 for status 401, and by 200 for a repeated 404.
   bool open_ended = false;  // The body has no known length, so the replica may still be computing it.
   std::string kind = {};    // empty: not measured
   friend auto operator<=>(const AnswerRow&, const AnswerRow&) = default;
@@ -67,6 +68,7 @@ struct ReplicaLook {
   double unavailable = 0;               // how many of `answers` had status 502, 503 or 504
   double unauthorized = 0;              // how many of `answers` had status 401
   double lasted = 0;                    // late answers of kinds that last, which are not among `answers`
+  double repeated = 0;  // how many of `answers` were a 404 that another replica had given before
 };
 
 // What happened between two looks that were `seconds` apart, as far as the table tells. Adds it to `kinds` too, except for

@@ -9,6 +9,7 @@
 #include "core/control/limit.h"
 #include "runtime/door/forwarding.h"
 #include "runtime/door/ramps.h"
+#include "runtime/door/replica_options.h"
 #include "runtime/door/sessions.h"
 
 namespace hs {
@@ -17,8 +18,10 @@ namespace {
 
 constexpr std::uint32_t kWeightMax = 256;  // of HAProxy
 
-void Put(Backends& backends, const std::string& backend, const DoorServer& server, std::uint16_t port) {
+void Put(Backends& backends, const std::string& backend, const DoorServer& server, std::uint16_t port,
+         bool takes_any_port = false) {
   if (!IsSafeName(server.name) || port == 0) return;
+  if (takes_any_port) port = 0;
   backends[backend].emplace(server.name, ServerRun{{server.address.ip, port},
                                                    server.tls,
                                                    std::clamp<std::uint32_t>(server.weight, 1, kWeightMax),
@@ -104,7 +107,7 @@ Backends BackendsOf(const DoorTable& table) {
         service.local, [](const DoorServer& server) { return server.state == ServerState::kReady; });
     for (DoorServer server : service.local) {
       if (nobody_else && server.state == ServerState::kDrain) server.state = ServerState::kReady;
-      Put(backends, "in_" + service.name, server, server.address.port);
+      Put(backends, "in_" + service.name, server, server.address.port, HasFurtherPorts(service));
       if (tcp) Put(backends, "int_" + service.name, server, server.address.port);
     }
   }
@@ -132,10 +135,12 @@ std::string DoorServerWriter::operator()(const std::string& backend, const std::
   // inbound listeners keep idle connections for 60 s: a reused one is alive. As many as were busy at once in the last 30 s
   // stay: a handshake takes as much CPU as 20 to 100 requests, and a door that is short of it cannot afford new ones.
   const std::string shared = fmt::format(" proto h{} pool-max-conn 256 pool-purge-delay 30s", http2 ? 2 : 1);
-  if (!server.address)
+  if (server.address == Endpoint{})
     return fmt::format("unix@{} weight {}{}", EscapeWord(SeenByWorker(config_, OwnSocketPath(config_))),
                        server.weight, shared);
-  std::string words = fmt::format("{} weight {}", server.address.ToString(), server.weight);
+  std::string address = server.address.ToString();
+  if (server.address.port == 0) address.insert(address.size() - 1, "+");  // an offset to the request's port
+  std::string words = fmt::format("{} weight {}", address, server.weight);
   if (server.tls) {
     const std::string service = backend.substr(backend.find('_') + 1);
     // Said in full: HAProxy 3.3 would send the request's host, and want it in the certificate.

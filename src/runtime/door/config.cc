@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "core/control/queue_room.h"
+#include "runtime/door/access_log.h"
 #include "runtime/door/admission.h"
 #include "runtime/door/answers.h"
 #include "runtime/door/callers.h"
@@ -17,8 +18,10 @@
 #include "runtime/door/forwarding.h"
 #include "runtime/door/header_limit.h"
 #include "runtime/door/overflow.h"
+#include "runtime/door/pages.h"
 #include "runtime/door/ramps.h"
 #include "runtime/door/ranks.h"
+#include "runtime/door/replica_options.h"
 #include "runtime/door/request_log.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/shaping.h"
@@ -26,6 +29,7 @@
 #include "runtime/door/sites.h"
 #include "runtime/door/stats.h"
 #include "runtime/door/sticky.h"
+#include "runtime/door/versions.h"
 #include "runtime/door/waiting.h"
 #include "runtime/door/whole_hosts.h"
 
@@ -94,7 +98,8 @@ void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& co
 defaults
 {})",
                      RenderWorker(config), RenderCurves(), RenderHeaderRoom(config), config.threads,
-                     config.connections_max, EscapeWord(config.dir + "/sites"), RenderSheddingGlobal(),
+                     config.connections_max, EscapeWord(config.dir + "/sites"),
+                     RenderSheddingGlobal() + RenderCompressionGlobal(table),
                      std::ranges::any_of(table.services, HasTcp) ? kConnectionRulesGlobal : "",
                      RenderRulesGlobal(table, config), RenderDefaults(config));
 }
@@ -120,11 +125,11 @@ void RenderUrgencyAtDoor(std::string& out) {
 }
 
 // Counts nothing while txn.way is not set.
-std::string RenderCounting(const DoorConfig& config) {
+std::string RenderCounting(const DoorTable& table, const DoorConfig& config) {
   return fmt::format(R"(  http-request track-sc0 var(txn.way) table {}
   http-request set-var(txn.rate) sc0_http_req_rate
 {}{}{})",
-                     kBudgetTable, kBeginRule, RenderRequestSampling(), RenderRanking(config));
+                     kBudgetTable, kBeginRule, RenderRequestSampling(table), RenderRanking(config));
 }
 
 // Of a frontend of HTTP, its last lines: requests are counted and go to the backend in txn.way (RoutesOf). The agent gets a
@@ -140,8 +145,9 @@ void RenderWay(std::string& out, const DoorTable& table, const DoorConfig& confi
 {2}  use_backend %[var(txn.way)]
 
 )",
-      RenderCounting(config).append(kBeginVisitRule), RenderRequestLog(config),
-      RenderHttpWait(table, config, "var(txn.way)", "forward_http") + RenderForwardChoice(table));
+      RenderCounting(table, config).append(kBeginVisitRule), RenderRequestLog(table, config),
+      RenderHttpWait(table, config, "var(txn.way)", "forward_http") + RenderVersionChoice(config) +
+          RenderForwardChoice(table));
 }
 
 // `secure`: the one that speaks HTTPS.
@@ -159,8 +165,8 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
   out += RenderConnectionShedding() + (secure ? RenderHandshakeWindow(config) : "");
   out += RenderProxyProtocol(config);
   RenderInside(out, config);
-  out += RenderClientAddress(config) + RenderRequestShedding() + RenderRequestLimit(config) +
-         RenderClient(config, secure ? "https" : "http");
+  out += RenderClientAddress(config) + RenderDoorHealth(table, config) + RenderRequestShedding() +
+         RenderRequestLimit(config) + RenderClient(config, secure ? "https" : "http");
   RenderUrgencyAtDoor(out);
   out +=
       "  http-request set-var(txn.host) req.fhdr(host),host_only,lower\n  acl settled var(txn.way) -m "
@@ -168,7 +174,7 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
   if (AllowsWholeHosts(table))
     out += fmt::format(
         "  http-request set-var(txn.way) var(txn.host),map({})\n{}  http-request allow if settled\n",
-        EscapeWord(WholeHostsPath(config, secure)), RenderCounting(config));
+        EscapeWord(WholeHostsPath(config, secure)), RenderCounting(table, config));
   // What services call each other by is in the same map as what they are published under: a host with a slash
   // could name both at once.
   out += fmt::format(
@@ -183,7 +189,7 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
 )",
                      routes, RenderInternalNames(table, config, secure), routes);
   out += RenderConfinement(table, config);
-  out += WithSampledRefusals(RenderRules(table, config));
+  out += WithSampledRefusals(RenderRules(table, config)) + RenderMaintenance(table, config, " !internal");
   RenderWay(out, table, config);
 }
 
@@ -209,10 +215,11 @@ void RenderPort(std::string& out, const DoorTable& table, const DoorService& ser
            RenderClient(config, "http");
     RenderInside(out, config);
     RenderUrgencyAtDoor(out);
-    out += RenderForged(service, "");
+    out += RenderForged(service, "") + RenderForgedPort(table);
     out += "  http-request set-var(txn.host) req.fhdr(host)\n";
     out += fmt::format("  http-request set-var(txn.way) str({}),map({})\n", InternalRoute(service.name),
                        EscapeWord(RoutesPath(config)));
+    out += RenderMaintenance(table, config, "");
     RenderWay(out, table, config);
   } else {
     // What comes above its share waits outside, at most as long as its client does.
@@ -234,7 +241,7 @@ void RenderOverflow(std::string& out, const DoorTable& table, const DoorConfig& 
   if (std::ranges::any_of(table.services, HasTcp)) out += RenderOverflowSections(config);
   const std::string entrance = RenderOverflowEntrance(table, config);
   if (entrance.empty()) return;
-  out += entrance;
+  out += entrance + RenderForgedPort(table);
   RenderInside(out, config);
   RenderUrgencyAtDoor(out);
   RenderWay(out, table, config);
@@ -273,28 +280,30 @@ void RenderInbound(std::string& out, const DoorTable& table, const std::vector<c
         TcpShare(config), kClientAlive, RenderTcpWait(table, config, "ssl_fc_alpn,regsub(^,int_)"),
         kForwardedRule);
   } else {
-    out += RenderInboundShedding(config) + RenderReplicaHeader();
+    out += RenderInboundShedding(config) + RenderReplicaHeader(table);
     // Without a service both floors agree on, the request was meant for a service this node does not know
     // (yet).
     out += fmt::format(
         "  http-request return status 503 errorfile {} unless {{ ssl_fc_alpn -m found }}\n"
         "{}  http-request del-header X-Homeostat-Service\n{}{}  use_backend in_%[ssl_fc_alpn]\n\n",
-        EscapeWord(RefusalPath(config)), std::string(kBeginRule).append(kReadRankRule),
+        EscapeWord(RefusalPath(config)),
+        std::string(kBeginRule).append(kReadRankRule).append(kReadVersionRule),
         RenderHttpWait(table, config, "ssl_fc_alpn,regsub(^,in_)"), kForwardedRule);
   }
 }
 
 // What this node's own door enters by: the lower floor without TLS. Only this HAProxy can open the socket.
-void RenderOwn(std::string& out, const DoorConfig& config) {
-  out += fmt::format(R"(frontend own
+void RenderOwn(std::string& out, const DoorTable& table, const DoorConfig& config) {
+  out += fmt::format(
+      R"(frontend own
   bind unix@{}{}
 {}  http-request set-var(txn.service) req.hdr(x-homeostat-service,1)
   http-request del-header X-Homeostat-Service
   use_backend in_%[var(txn.service)]
 
 )",
-                     EscapeWord(OwnSocketPath(config)), WorkersOnly(config),
-                     RenderReplicaHeader().append(kBeginRule).append(kReadRankRule));
+      EscapeWord(OwnSocketPath(config)), WorkersOnly(config),
+      RenderReplicaHeader(table).append(kBeginRule).append(kReadRankRule).append(kReadVersionRule));
 }
 
 // Requests of each service (stats.h), and how many of them met a full replica in the last second (gpc0): one table for all.
@@ -350,7 +359,7 @@ void RenderLower(std::string& out, const DoorService& service, const DoorConfig&
   errorfile 503 {}
 )",
                      EscapeWord(RefusalPath(config)));
-  out += RenderTimeouts(service);
+  out += RenderReplicaOptions(service) + RenderTimeouts(service);
   out += RenderAnswerLimit(config);
   out += RenderStickyReplica(service, config);
   out += RenderAdmission(service.name, config);
@@ -366,7 +375,8 @@ void RenderLower(std::string& out, const DoorService& service, const DoorConfig&
 bool SharesRules(const DoorTable& table, const DoorService& service, const DoorServerWriter& words) {
   const bool unpublished = service.any_port && !service.http && service.ports.empty();
   return (service.may_sleep || (unpublished && table.services.size() > kManyDoorServices)) &&
-         service.sticky.empty() && RenderTimeouts(service).empty() && !words.SpeaksHttp2("b_" + service.name);
+         service.sticky.empty() && RenderTimeouts(service).empty() && RenderReplicaOptions(service).empty() &&
+         !HasPages(service) && !words.SpeaksHttp2("b_" + service.name);
 }
 
 // Sections that name no defaults take the last ones.
@@ -385,10 +395,12 @@ void RenderBackends(std::string& out, const DoorService& service, bool shares, c
   if (!shares) RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
   out += RenderTimeouts(service);
   out += kRampQueueTimeout;
-  out += RenderStickyBox(service, config);
+  out += RenderErrorPages(service) + RenderStickyBox(service, config) +
+         RenderVersionServer("b_", service, config);
   RenderServers(out, backends, "b_" + name, std::cref(words));
   out += fmt::format("\nbackend in_{}{}\n", name, shares ? " from lower" : "");
   if (!shares) RenderLower(out, service, config);
+  out += RenderVersionServer("in_", service, config);
   // Lines of servers are no part of the shape, and another protocol needs a reload.
   if (words.SpeaksHttp2("in_" + name)) out += "  # h2c\n";
   RenderServers(out, backends, "in_" + name, std::cref(words));
@@ -457,6 +469,16 @@ std::string WorkersOnly(const DoorConfig& config) {
   return config.worker.uid == 0 ? mode : fmt::format("{} uid {}", mode, config.worker.uid);
 }
 
+std::string InnerSocket(const DoorConfig& config, std::string_view name) {
+  return fmt::format("unix@{}",
+                     EscapeWord(SeenByWorker(config, fmt::format("{}/{}.sock", config.dir, name))));
+}
+
+std::string InnerBind(const DoorConfig& config, std::string_view name) {
+  return fmt::format("bind unix@{}{}", EscapeWord(fmt::format("{}/{}.sock", config.dir, name)),
+                     WorkersOnly(config));
+}
+
 std::string OwnSocketPath(const DoorConfig& config) { return config.dir + "/own.sock"; }
 std::string MasterSocketPath(const DoorConfig& config) { return config.dir + "/haproxy.sock"; }
 std::string PidPath(const DoorConfig& config) { return config.dir + "/haproxy.pid"; }
@@ -491,7 +513,7 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
   const std::vector<const DoorService*> services = Usable(table);
   const Backends backends = BackendsOf(table);
   RenderGlobal(out, table, config);
-  out += RenderRulesSections(table, config);
+  out += RenderRulesSections(table, config) + RenderAccessLogSection(table, config);
   const std::uint32_t tcp_share = TcpShareOfPort(config, services);
   std::set<Endpoint> bound = taken;
   if (config.door && bound.insert(config.door).second) RenderDoor(out, table, config, false, bound);
@@ -508,8 +530,8 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
   out += RenderAnswersTable() + RenderOpenTable() + RenderClientsTable();
   RenderOverflow(out, table, config);
   out += RenderSheddingTables();
-  RenderOwn(out, config);
-  out += RenderForwarding(table, config);
+  RenderOwn(out, table, config);
+  out += RenderForwarding(table, config) + RenderVersionSections(table, config);
   out += RenderWaiting(table, config);
   RenderInbound(out, table, services, config, ports.http, false);
   RenderInbound(out, table, services, config, ports.tcp, true);

@@ -63,6 +63,7 @@ struct DoorConfig {
   std::string node{};             // this node's id, in hex
   std::uint32_t headers_kb = 64;  // of a request or an answer, at most; larger costs CPU for each request
   IpAddress advertised{};         // this box's address, as other boxes know it
+  std::string health_path{};      // for a load balancer's check; empty: none
   std::string confined_range{};  // of this box's containers that have only `internal` networks: 10.80.64.0/18
 };
 
@@ -112,6 +113,11 @@ inline constexpr const char* kUnusedHttpClient = "  httpclient.ssl.verify none\n
 inline constexpr std::size_t kManyDoorServices = 32;
 // Words of a bind line for a socket that workers connect to, and nobody else.
 std::string WorkersOnly(const DoorConfig& config);
+
+// A socket by which HAProxy passes requests to itself: the address of a server, and a bind line without its indentation.
+// `name` has at most 7 characters, since the paths of sockets are short.
+std::string InnerSocket(const DoorConfig& config, std::string_view name);
+std::string InnerBind(const DoorConfig& config, std::string_view name);
 
 // The whole configuration. Binds in `taken` (held by some other program) are left out.
 std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const DoorPorts& ports,

@@ -9,6 +9,7 @@
 #include "runtime/door/overflow.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/sticky.h"
+#include "runtime/door/versions.h"
 #include "runtime/door/waiting.h"
 #include "runtime/door/whole_hosts.h"
 #include "runtime/os/files.h"
@@ -27,6 +28,7 @@ std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites
       {SecurePath(config), SecureOf(table, secure_open ? sites : DoorSites{}, config)},
       {StickyPath(config), StickyServersOf(table, config)},
       {WaitsPath(config), WaitsOf(table)},
+      {VersionsPath(config), VersionServersOf(table)},
       {HstsPath(config), HstsOf(table)}};
   maps.merge(CallerMapsOf(table, config));
   return maps;

@@ -72,6 +72,8 @@ void DrainWatch::Take(const DoorTable& table) {
       if (known != watched_.end()) quiet = known->second;
       quiet.tcp = quiet.tcp || tcp;
       quiet.alone = alone;
+      quiet.has_old_files =
+          !alone && !service.versions.empty() && service.versions.front().replica == server.name;
     }
   }
   watched_ = std::move(watched);
@@ -99,10 +101,12 @@ DrainWatch::News DrainWatch::Step(Time now, const std::vector<ServerCount>& coun
     std::size_t told = 0;
     bool busy = false;
     bool requests = false;
+    Duration needed = kDrainQuiet;
     for (const ServerCount& count : counts) {
       if (count.backend != "in_" + service && count.backend != "int_" + service) continue;
       // One that HAProxy was never told of has nothing from it.
       if (count.server == "BACKEND") ++told;
+      if (count.server == server && count.answered > 0 && quiet.has_old_files) needed = kDrainQuietAfterPages;
       if (count.server != server || count.inside + count.queued == 0) continue;
       busy = true;
       requests = requests || count.backend == "in_" + service;
@@ -112,7 +116,7 @@ DrainWatch::News DrainWatch::Step(Time now, const std::vector<ServerCount>& coun
       quiet.since = kNever;
     } else if (quiet.since == kNever) {
       quiet.since = now;
-    } else if (now - quiet.since >= kDrainQuiet && !std::exchange(quiet.told, true)) {
+    } else if (now - quiet.since >= needed && !std::exchange(quiet.told, true)) {
       news.idle.push_back(replica);
     }
   }

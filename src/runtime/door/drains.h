@@ -28,6 +28,9 @@
 namespace hs {
 
 inline constexpr Duration kDrainQuiet = 1s;
+// The same for the replica that has the static files of an outgoing version, once it has answered requests. Browsers need a
+// moment to ask for the files of its last pages (versions.h).
+inline constexpr Duration kDrainQuietAfterPages = 3s;
 
 class DrainWatch {
  public:
@@ -53,6 +56,7 @@ class DrainWatch {
   struct Quiet {
     bool tcp = false;    // the service has ports of plain TCP as well
     bool alone = false;  // nobody can take over
+    bool has_old_files = false;
     Time since = kNever;
     bool told = false;
     bool told_busy = false;

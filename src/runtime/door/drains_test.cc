@@ -129,5 +129,15 @@ TEST_F(DrainWatchTest, ADrainThatIsTakenBackBeginsAnewTheNextTime) {
   EXPECT_THAT(Look(1s, {Sum("in_web"), Count("in_web", 0)}), IsEmpty());
 }
 
+TEST_F(DrainWatchTest, AnOutgoingVersionThatHasServedPagesWaitsForTheRequestsOfTheirFiles) {
+  DoorTable table = Draining();
+  table.services[0].versions = {{SpecHash{1}, "", "r1"}, {SpecHash{2}, "", "r2"}};
+  watch_.Take(table);
+  ServerCount count = Count("in_web", 0);
+  count.answered = 1;
+  EXPECT_THAT(Look(3s, {Sum("in_web"), count}), IsEmpty());
+  EXPECT_THAT(Look(250ms, {Sum("in_web"), count}), ElementsAre(Pair("web", "r1")));
+}
+
 }  // namespace
 }  // namespace hs

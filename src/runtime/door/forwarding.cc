@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/model/route_rules.h"
-#include "runtime/door/rules.h"
+#include "runtime/door/shaping.h"
 #include "runtime/door/stats.h"
 #include "runtime/door/waiting.h"
 
@@ -35,37 +35,6 @@ bool IsPlainTcp(const DoorService* service) {
 bool IsKindInUse(const ForwardKind& kind, const std::vector<const DoorService*>& services) {
   if (kind.http_version == 0) return std::ranges::any_of(services, IsPlainTcp);
   return kind.http_version == 1 || HasH2c(services);
-}
-
-// `name`: at most 7 characters, since the paths of sockets are short.
-std::string InnerSocket(const DoorConfig& config, std::string_view name) {
-  return fmt::format("unix@{}",
-                     EscapeWord(SeenByWorker(config, fmt::format("{}/{}.sock", config.dir, name))));
-}
-
-std::string InnerBind(const DoorConfig& config, std::string_view name) {
-  return fmt::format("bind unix@{}{}", EscapeWord(fmt::format("{}/{}.sock", config.dir, name)),
-                     WorkersOnly(config));
-}
-
-// Lines of a backend. Only the first hop knows a request's route, so the others wait as long as any route does.
-struct ForwardTimeouts {
-  std::string longest;
-  std::string by_rule;
-};
-
-ForwardTimeouts ForwardTimeoutsOf(const std::vector<const DoorService*>& services) {
-  Duration longest = kAnswerTimeout;
-  std::string by_rule = fmt::format("  http-request set-timeout server {}ms\n", ToMs(kAnswerTimeout));
-  for (const DoorService* service : services) {
-    for (const RouteRule& rule : service->route_rules) {
-      if (rule.timeout == 0s) continue;
-      longest = std::max(longest, rule.timeout);
-      by_rule += fmt::format("  http-request set-timeout server {}ms if {{ var(txn.rule) -m str {} }}\n",
-                             ToMs(rule.timeout), RuleOf(*service, rule.route));
-    }
-  }
-  return {fmt::format("  timeout server {}ms\n", ToMs(longest)), by_rule};
 }
 
 // A stopped agent's socket still accepts, so it has to say something. Two answers in a row give a returned agent a second

@@ -7,6 +7,7 @@
 #include "core/control/queue_room.h"
 #include "core/model/route_rules.h"
 #include "runtime/door/config.h"
+#include "runtime/door/pages.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/spellings.h"
 
@@ -99,7 +100,8 @@ std::vector<DoorBind> DoorBinds(const DoorTable& table, const DoorConfig& config
 Routes RoutesOf(const DoorTable& table) {
   Routes routes;
   for (const auto& [key, owner] : OwnersOf(table)) {
-    const std::string backend = (IsNear(*owner.service) ? "in_" : "b_") + owner.service->name;
+    const std::string backend =
+        (IsNear(*owner.service) && !HasPages(*owner.service) ? "in_" : "b_") + owner.service->name;
     routes.emplace(key, owner.rule.empty() ? backend : backend + "@" + owner.rule);
   }
   return routes;

@@ -21,6 +21,7 @@ using Certificates = std::map<std::string, std::string>;
 DoorService WithoutServers(DoorService service) {
   service.local.clear();
   service.servers.clear();
+  service.versions.clear();
   return service;
 }
 

@@ -8,6 +8,7 @@
 #include "base/encoding.h"
 #include "base/text.h"
 #include "core/door/door_table.h"
+#include "runtime/door/access_log.h"
 #include "runtime/door/stats.h"
 
 namespace hs {
@@ -25,7 +26,7 @@ struct DoorLogWord {
     kRefused,
     kSampled,
     kCounted,  // "-", or a count and, after commas, the client's address, its port and the microseconds until the headers
-    kPace,
+    kPace,  // or "maintenance"; with access logs, also the request's id, its bytes and its client, after commas
     kMs,
     kWay,
     kServer,
@@ -90,6 +91,17 @@ std::string_view WordOfLine(std::string_view line, int index) {
   return TakeUpTo(line, ' ');
 }
 
+std::string_view ServiceOfWay(std::string_view way) {
+  TakeUpTo(way, '_');
+  return TakeUpTo(way, '@');
+}
+
+// Whether the word kPace has an id.
+bool IsAccessWord(std::string_view word) {
+  TakeUpTo(word, ',');
+  return !word.empty() && !word.starts_with('-');
+}
+
 std::optional<Endpoint> ClientEndpoint(std::string_view ip, std::string_view port) {
   const Result<IpAddress> address = IpAddress::Parse(std::string(ip));
   const auto number = ParseInteger<std::uint16_t>(port);
@@ -105,11 +117,12 @@ std::optional<Duration> LoggedMicroseconds(std::string_view word) {
 
 }  // namespace
 
-std::string RenderRequestSampling() {
-  return fmt::format(R"(  http-request set-var(txn.sampled) int(1) if {{ rand(1000),mul(txn.rate) lt {} }}
-  http-request set-log-level silent if {{ sc0_gpc1_rate gt {} }} !{{ var(txn.sampled) -m found }}
-)",
-                     kLinesPerSecond * 1000, kUnsampledLinesPerSecond);
+std::string RenderRequestSampling(const DoorTable& table) {
+  return fmt::format("  http-request set-var(txn.sampled) int(1) if {{ rand(1000),mul(txn.rate) lt {} }}\n",
+                     kLinesPerSecond * 1000) +
+         RenderUnmeasured(table, "http-request",
+                          fmt::format("{{ sc0_gpc1_rate gt {} }} !{{ var(txn.sampled) -m found }}",
+                                      kUnsampledLinesPerSecond));
 }
 
 std::string WithSampledRefusals(const std::string& rules) {
@@ -122,26 +135,34 @@ std::string WithSampledRefusals(const std::string& rules) {
 }
 
 // The client's own words come last, so a line that is cut loses only the end of those.
-std::string RenderRequestLog(const DoorConfig& config) {
+std::string RenderRequestLog(const DoorTable& table, const DoorConfig& config) {
+  const bool has_access_logs = HasAccessLogs(table);
   return fmt::format(
-      R"(  log {} len 1024 format raw local0
-  log-format "{} %[var(txn.sampled)] %[var(txn.counted),concat(,txn.waiting)] %[var(txn.pace)] %Ta %[var(txn.way)] %s %[var(txn.replica),bytes(0,16),base64] %[var(txn.host),bytes(0,102),base64] %HM %HP"
+      R"(  log {} len 1024 format raw local0 info
+{}  log-format "{} %[var(txn.sampled)] %[var(txn.counted),concat(,txn.waiting)] %[var(txn.pace)]{} %Ta %[var(txn.way)] %s %[var(txn.replica),bytes(0,16),base64] %[var(txn.host),bytes(0,102),base64] %HM %HP"
 {}  acl endless status 100:199
   acl endless res.hdr(content-type) -i -m beg text/event-stream
-  http-response set-log-level silent if {{ status 200:424 426:499 101 }} !slow !{{ var(txn.sampled) -m found }}
-  http-after-response allow if !failed !slow
+{}  http-after-response allow if !failed !slow{}
   http-after-response set-var(txn.replica) res.hdr(X-Homeostat-Replica)
   http-after-response del-header X-Homeostat-Replica
+  http-after-response allow if !failed !slow
   http-after-response set-var-fmt(txn.waiting) ,%[fc_src],%[fc_src_port],%[date(0,us),sub(txn.begin)] if slow
   http-after-response set-var(txn.counted) sc0_inc_gpc1 if failed or !endless
 )",
-      EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(), RenderFailedAndSlow());
+      EscapeWord(SeenByWorker(config, RequestLogPath(config))),
+      has_access_logs ? "  log ring@access len 1024 format raw local0\n" : "", LogFormat(),
+      has_access_logs ? ",%[var(txn.id)],%B,%[var(txn.client)]" : "", RenderFailedAndSlow(),
+      RenderUnmeasured(table, "http-response",
+                       "{ status 200:424 426:499 101 } !slow !{ var(txn.sampled) -m found }"),
+      has_access_logs ? " !{ res.hdr(X-Homeostat-Replica) -m found }" : "");
 }
 
-std::string RenderReplicaHeader() {
-  return RenderFailedAndSlow() + R"(  acl from_replica be_name -m beg in_
-  http-after-response set-header X-Homeostat-Replica %s if failed from_replica or slow from_replica
-)";
+std::string RenderReplicaHeader(const DoorTable& table) {
+  return RenderFailedAndSlow() +
+         fmt::format(
+             "  acl from_replica be_name -m beg in_\n"
+             "  http-after-response set-header X-Homeostat-Replica %s if {}\n",
+             HasAccessLogs(table) ? "from_replica" : "failed from_replica or slow from_replica");
 }
 
 // A worker that an earlier version started writes only the first five words, and only of sampled requests.
@@ -208,9 +229,7 @@ static std::optional<FailedRequest> ParseLoggedLine(std::string_view line, bool 
   failed.outcome = ClassifyRequest(ended);
   request.outcome = OutcomeWord(failed);
   if (request.outcome.empty() && !also_good) return std::nullopt;
-  std::string_view way = words[At::kWay];
-  TakeUpTo(way, '_');
-  failed.service = TakeUpTo(way, '@');
+  failed.service = ServiceOfWay(words[At::kWay]);
   if (!IsSafeName(failed.service)) return std::nullopt;
   if (ended.refused) request.status = 503;
   if (request.status < 0 || request.outcome == "abandoned") request.status = 0;
@@ -221,13 +240,42 @@ static std::optional<FailedRequest> ParseLoggedLine(std::string_view line, bool 
   failed.server = words[At::kServer];
   failed.replica = ReplicaOf(failed.server);
   if (!failed.replica) failed.replica = ReplicaOf(ParseBase64(words[At::kReplica]).value_or(""));
-  if (request.outcome == "refused" && !failed.counted)
-    failed.weight = std::max(1.0, ParseInteger<int>(words[At::kPace]).value_or(0) / double{kLinesPerSecond});
+  std::string_view more = words[At::kPace];
+  const int pace = ParseInteger<int>(TakeUpTo(more, ',')).value_or(0);
+  if (IsAccessWord(words[At::kPace])) {
+    request.id = TakeUpTo(more, ',');
+    request.bytes = ParseInteger<std::uint64_t>(TakeUpTo(more, ',')).value_or(0);
+    request.client = more;
+    if (words[At::kPace].starts_with(kMaintenanceOutcome)) request.outcome = kMaintenanceOutcome;
+  } else if (request.outcome == "refused" && !failed.counted) {
+    failed.weight = std::max(1.0, pace / double{kLinesPerSecond});
+  }
   return failed;
 }
 
 std::optional<FailedRequest> ParseFailedRequest(std::string_view line) {
   return ParseLoggedLine(line, false);
+}
+
+std::optional<std::string_view> ServiceOfAccessLine(std::string_view line) {
+  for (int word = 0; word < DoorLogWord::kPace; ++word) TakeUpTo(line, ' ');
+  if (!IsAccessWord(TakeUpTo(line, ' '))) return std::nullopt;
+  return ServiceOfWay(WordOfLine(line, DoorLogWord::kWay - DoorLogWord::kPace - 1));
+}
+
+std::optional<FailedRequest> ParseAccessLine(std::string_view line) {
+  std::optional<FailedRequest> logged = ParseLoggedLine(line, true);
+  if (!logged || logged->request.id.empty()) return std::nullopt;
+  LoggedRequest& request = logged->request;
+  const bool has_left =
+      logged->outcome == RequestOutcome::kWithdrawn || logged->outcome == RequestOutcome::kAbandoned;
+  if (request.outcome.empty()) request.outcome = has_left ? kCancelledOutcome : kServedOutcome;
+  if (has_left) request.status = 0;
+  return logged;
+}
+
+std::optional<std::uint64_t> ParseDroppedLines(std::string_view line) {
+  return line.ends_with(" dropped") ? ParseInteger<std::uint64_t>(TakeUpTo(line, ' ')) : std::nullopt;
 }
 
 std::optional<DoorRequest> ParseDoorRequest(std::string_view line) {

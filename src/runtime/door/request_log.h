@@ -23,13 +23,13 @@
 namespace hs {
 
 // Lines of a public frontend, after txn.rate is set.
-std::string RenderRequestSampling();
+std::string RenderRequestSampling(const DoorTable& table);
 // Surrounds the rules of routes, which refuse requests before those are sampled.
 std::string WithSampledRefusals(const std::string& rules);
 // Lines of a public frontend. Later http-after-response rules see only answers that failed or were slow.
-std::string RenderRequestLog(const DoorConfig& config);
+std::string RenderRequestLog(const DoorTable& table, const DoorConfig& config);
 // Lines of a frontend between a door and the replicas. They name the replica of a failed or slow answer in a header.
-std::string RenderReplicaHeader();
+std::string RenderReplicaHeader(const DoorTable& table);
 
 // Returns the part of a line that ParseRequestLine reads, or nothing if its request was not sampled.
 std::optional<std::string_view> SampledPartOf(std::string_view line);
@@ -58,6 +58,12 @@ struct FailedRequest {
 };
 // Returns nothing for a request that went well or has no service, and for a malformed line.
 std::optional<FailedRequest> ParseFailedRequest(std::string_view line);
+
+// Both return nothing unless the line is of a route with an access log (access_log.h). The first reads only two words.
+std::optional<std::string_view> ServiceOfAccessLine(std::string_view line);
+std::optional<FailedRequest> ParseAccessLine(std::string_view line);
+// Reads the line by which HAProxy says that its ring buffer was full.
+std::optional<std::uint64_t> ParseDroppedLines(std::string_view line);
 
 // Returns a sampled request that a replica served or failed, and nothing for any other line. Other lines would
 // overstate the failures of a busy service.

@@ -142,5 +142,19 @@ TEST(DoorRequestQuota, EachRequestIsKeptOrCountedOnce) {
   EXPECT_EQ(left_out(1, 5062), 0u) << "the old worker answers again";
 }
 
+TEST(DoorRequestLog, AnAccessLineHasItsClientAndSurvivesItsTextForm) {
+  const std::string line = "b_web 404 12 -- - - - -,3fa9,512,2001:db8::7 4 b_web own - c2hvcA== GET /a?key=1";
+  EXPECT_EQ(ServiceOfAccessLine(line), "web");
+  const LoggedRequest request = ParseAccessLine(line).value().request;
+  const std::string text = LoggedRequestText(request);
+  EXPECT_EQ(text, "GET shop/a 404 4ms served replica=- door=- client=2001:db8::7 bytes=512 id=3fa9");
+  EXPECT_EQ(ParseLoggedRequest(text), request);
+  EXPECT_TRUE(IsUneventfulRequest(text));
+  const std::string of_other_route = "b_web 500 12 -- - - 1 -,-,512,192.0.2.7 4 b_web own - c2hvcA== GET /a";
+  EXPECT_FALSE(ServiceOfAccessLine(of_other_route));
+  EXPECT_EQ(ParseFailedRequest(of_other_route).value().request.client, "");
+  EXPECT_EQ(ParseDroppedLines("17 events dropped"), 17U);
+}
+
 }  // namespace
 }  // namespace hs

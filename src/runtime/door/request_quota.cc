@@ -13,6 +13,10 @@ bool RequestQuota::Admit(const FailedRequest& failed) {
   return kept;
 }
 
+void RequestQuota::CountKept(const FailedRequest& request) {
+  if (request.counted) ++accounts_[request.service].lines;
+}
+
 std::map<std::string, std::uint64_t> RequestQuota::TakeLeftOut(const std::vector<WorkerStats>& workers) {
   constexpr int kMissedMax = 60;
   std::map<std::string, std::int64_t> in_flight;

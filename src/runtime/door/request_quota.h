@@ -21,6 +21,8 @@ class RequestQuota {
 
   // Returns whether the request is kept.
   bool Admit(const FailedRequest& failed);
+  // For a request that an access log has, which no quota of this class limits.
+  void CountKept(const FailedRequest& request);
   // To be called once a second. Returns how many requests of each service were left out since the last call.
   std::map<std::string, std::uint64_t> TakeLeftOut(const std::vector<WorkerStats>& workers);
 

@@ -8,6 +8,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "core/model/route_rules.h"
+#include "runtime/door/access_log.h"
+#include "runtime/door/replica_options.h"
 #include "runtime/door/shaping.h"
 #include "runtime/door/spellings.h"
 
@@ -24,6 +26,8 @@ bool HasQuestions(const std::map<std::string, NamedRule>& rules) {
 
 bool NeedsScript(const RouteRule& rule) { return !rule.ask.empty() || !UsersOf(rule, true).empty(); }
 
+constexpr std::string_view kAddressRefusal =
+    R"(  http-request return status 403 content-type "text/plain" string "this address may not come in here\n")";
 constexpr std::string_view kGuesses = "guesses";  // of passwords, by client
 constexpr int kGuessesMax = 20;                   // in ten seconds: each one holds up all others
 
@@ -85,17 +89,17 @@ void RenderLookAlikes(std::string& out, const DoorService& service) {
 void RenderRule(std::string& out, const std::string& name, const NamedRule& named, const DoorConfig& config) {
   const RouteRule& rule = *named.rule;
   const std::string at = fmt::format("{{ var(txn.rule) -m str {} }}", name);
+  out += RenderAccessLogChoice(rule, at) + RenderPortChoice(rule, at);
+  // One line each, since a line has at most 64 words.
+  for (const std::string& network : rule.deny)
+    out += fmt::format("  acl deny_{} var(txn.client) -m ip {}\n", name, network);
+  if (!rule.deny.empty()) out += fmt::format("{} if {} deny_{}\n", kAddressRefusal, at, name);
   if (!rule.redirect.empty())
     out += fmt::format("  http-request redirect prefix {} code 308 if {}\n", EscapeFormat(rule.redirect), at);
   out += RenderShaping(name, rule, at);
-  // One line each, since a line has at most 64 words.
   for (const std::string& network : rule.from)
     out += fmt::format("  acl from_{} var(txn.client) -m ip {}\n", name, network);
-  if (!rule.from.empty())
-    out += fmt::format(
-        R"(  http-request return status 403 content-type "text/plain" string "this address may not come in here\n" if {} !from_{}
-)",
-        at, name);
+  if (!rule.from.empty()) out += fmt::format("{} if {} !from_{}\n", kAddressRefusal, at, name);
   if (!rule.users.empty()) RenderLogIn(out, name, named, at, config);
   // HAProxy goes on behind a script that failed.
   if (!rule.ask.empty())
@@ -134,6 +138,8 @@ std::string RuleOf(const DoorService& service, const HttpRoute& route) {
                                  fmt::join(rule->ask_headers, " "), rule->redirect);
   text += RenderShaping("", *rule, "") + RenderRateTable("", *rule);
   if (rule->timeout != 0s) text += std::to_string(ToMs(rule->timeout));
+  text += RenderAccessLogChoice(*rule, "") + RenderPortChoice(*rule, "");
+  for (const std::string& network : rule->deny) text += " !" + network;
   return fmt::format("r{:016x}", Hash64(text));
 }
 
@@ -206,6 +212,7 @@ std::string RenderRules(const DoorTable& table, const DoorConfig& config) {
   std::string out = R"(  http-request set-var(txn.rule) var(txn.way),field(2,@)
   http-request set-var(txn.way) var(txn.way),field(1,@)
 )";
+  out += RenderForgedPort(table);
   RenderClientOfRules(out, ruled, config);
   for (const DoorService* service : ruled)
     out += RenderForged(*service,
@@ -237,11 +244,11 @@ std::string RenderRulesSections(const DoorTable& table, const DoorConfig& config
   if (HasQuestions(rules))
     out += fmt::format(R"(frontend asked
   bind unix@{}{}
-  http-request set-var(txn.service) req.hdr(x-homeostat-service)
+{}  http-request set-var(txn.service) req.hdr(x-homeostat-service)
   use_backend b_%[var(txn.service)]
 
 )",
-                       EscapeWord(AskedSocketPath(config)), WorkersOnly(config));
+                       EscapeWord(AskedSocketPath(config)), WorkersOnly(config), RenderForgedPort(table));
   if (HasLogIns(rules))
     out += fmt::format("backend {}\n  stick-table type ipv6 size 10k expire 1m store gpc0,gpc0_rate(10s)\n\n",
                        kGuesses);

@@ -76,6 +76,20 @@ std::string RenderRateTable(const std::string& name, const RouteRule& rule) {
       2 * period_ms, period_ms);
 }
 
+ForwardTimeouts ForwardTimeoutsOf(const std::vector<const DoorService*>& services) {
+  Duration longest = kAnswerTimeout;
+  std::string by_rule = fmt::format("  http-request set-timeout server {}ms\n", ToMs(kAnswerTimeout));
+  for (const DoorService* service : services) {
+    for (const RouteRule& rule : service->route_rules) {
+      if (rule.timeout == 0s) continue;
+      longest = std::max(longest, rule.timeout);
+      by_rule += fmt::format("  http-request set-timeout server {}ms if {{ var(txn.rule) -m str {} }}\n",
+                             ToMs(rule.timeout), RuleOf(*service, rule.route));
+    }
+  }
+  return {fmt::format("  timeout server {}ms\n", ToMs(longest)), by_rule};
+}
+
 std::string RenderTimeouts(const DoorService& service) {
   std::string lines;
   Duration longest = kAnswerTimeout;

@@ -18,4 +18,11 @@ std::string RenderRateTable(const std::string& name, const RouteRule& rule);
 // Of both backends of a service. A box that gets a request from another door does not know its route, and waits longest.
 std::string RenderTimeouts(const DoorService& service);
 
+// Lines of a backend. Only the first hop knows a request's route, so the others wait as long as any route does.
+struct ForwardTimeouts {
+  std::string longest;
+  std::string by_rule;
+};
+ForwardTimeouts ForwardTimeoutsOf(const std::vector<const DoorService*>& services);
+
 }  // namespace hs

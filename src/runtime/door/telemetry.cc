@@ -12,6 +12,7 @@
 #include <map>
 #include <utility>
 
+#include "runtime/door/access_log.h"
 #include "runtime/door/control.h"
 #include "runtime/door/files.h"
 #include "runtime/door/processes.h"
@@ -74,6 +75,7 @@ struct DoorTelemetry::Impl : std::enable_shared_from_this<Impl> {
 
   void AwaitLines();
   void ReadLines();
+  void TakeAccessLine(std::string_view line) const;
   bool RecordDeparture(Time now, std::string_view line);
   awaitable<void> FindDepartures(bool has_requests);
   awaitable<void> Run(Done done);
@@ -87,7 +89,8 @@ struct DoorTelemetry::Impl : std::enable_shared_from_this<Impl> {
   LineSocket socket;
   DoorTraffic traffic;
   std::function<void()> on_lines;
-  std::function<void(std::string_view)> on_line;
+  std::function<void(std::string_view)> on_line, on_access_line;
+  std::shared_ptr<void> access_log;
   std::function<void(const std::vector<WorkerStats>&)> on_counts;
   std::function<std::vector<PeerClosedSocket>()> list_closed;
   DepartedClients departed;
@@ -107,6 +110,7 @@ DoorTelemetry::DoorTelemetry(asio::io_context& io, DoorConfig config, Clock cloc
 
 DoorTelemetry::~DoorTelemetry() {
   impl_->closed = true;
+  impl_->access_log.reset();
   error_code ignored;
   impl_->socket.close(ignored);
 }
@@ -127,7 +131,24 @@ Result<void> DoorTelemetry::Open(std::function<void()> on_lines) {
   if (error)
     return Fail(Reaction::kRetryLater, fmt::format("cannot listen on {}: {}", path, error.message()));
   impl_->AwaitLines();
+  if (!impl_->on_access_line) return {};
+  auto listening = ListenToAccessLog(
+      impl_->io, impl_->config, [impl = impl_.get()](std::string_view line) { impl->TakeAccessLine(line); });
+  if (!listening) return std::unexpected(listening.error());
+  impl_->access_log = *std::move(listening);
   return {};
+}
+
+void DoorTelemetry::ObserveAccess(std::function<void(std::string_view)> on_line) {
+  impl_->on_access_line = std::move(on_line);
+}
+
+void DoorTelemetry::Impl::TakeAccessLine(std::string_view line) const {
+  const std::optional<WaitingClient> request = ParseWaitingClient(line);
+  if (!request) return on_access_line(line);
+  const Time began = clock() - request->lasted;
+  const bool has_left = departed.HasLeft(request->client, began, began + request->until_headers);
+  on_access_line(has_left ? WithClientLeft(line) : std::string(line));
 }
 
 void DoorTelemetry::Impl::AwaitLines() {

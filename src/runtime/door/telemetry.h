@@ -46,6 +46,9 @@ class DoorTelemetry {
   void Observe(std::function<void(std::string_view)> on_line,
                std::function<void(const std::vector<WorkerStats>&)> on_counts);
 
+  // Before Open. `on_line` gets each line of the access logs (access_log.h), and some others.
+  void ObserveAccess(std::function<void(std::string_view)> on_line);
+
   // Finds the clients that have left. `list` is called at each measurement at which requests are in flight.
   void ObserveClients(std::function<std::vector<PeerClosedSocket>()> list);
 

@@ -119,7 +119,8 @@ std::string RenderWaiting(const DoorTable& table, const DoorConfig& config) {
   use_backend %[var(txn.held)]
 
 )",
-                           EscapeWord(socket), WorkersOnly(config), RenderReplicaHeader().append(kBeginRule));
+                           EscapeWord(socket), WorkersOnly(config),
+                           RenderReplicaHeader(table).append(kBeginRule));
 }
 
 std::string RenderWaiting(const NamesTable& table, const DoorConfig& config) {

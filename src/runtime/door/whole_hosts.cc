@@ -1,12 +1,18 @@
 #include "runtime/door/whole_hosts.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "core/door/door_reach.h"
 #include "runtime/door/rules.h"
 
 namespace hs {
 
-bool AllowsWholeHosts(const DoorTable& table) { return !HasRules(table) && !HasConfinedContainers(table); }
+bool AllowsWholeHosts(const DoorTable& table) {
+  return !HasRules(table) && !HasConfinedContainers(table) &&
+         std::ranges::none_of(table.services,
+                              [](const DoorService& one) { return one.maintenance.has_value(); });
+}
 
 Routes WholeHostsOf(const DoorTable& table, bool secure) {
   Routes hosts;

@@ -272,6 +272,17 @@ class Carrier {
     };
     if (!source.build)
       return sources_.Fetch({*name, source, wanted, PlatformOf(source).level}, reference, deployed);
+    if (source.pull_always && !source.reference.empty() && !local_images_.takes_builds) {
+      auto pulled = sources_.Fetch({*name, source, wanted, PlatformOf(source).level}, reference, deployed);
+      told_.push_back(
+          pulled
+              ? fmt::format("{}: image {} is pulled and not built, because of pull_policy: always. "
+                            "`deploy --build` builds it",
+                            service.name, reference)
+              : fmt::format("{}: the image is built despite pull_policy: always, because the pull failed: {}",
+                            service.name, pulled.error().message));
+      if (pulled) return pulled;
+    }
     const auto tool = FindBuilder();
     if (!tool) return std::unexpected(tool.error());
     BuildOrder order{*tool, *source.build, directory_, *name, source.platform};

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/hash.h"
 #include "core/model/workload.h"
 #include "runtime/os/fd.h"
 #include "runtime/process/log_reader.h"
@@ -99,6 +100,15 @@ Result<std::vector<LogDirectory>> LogDirectoriesIn(const fs::path& folder) {
     return Fail(Reaction::kRetryLater, CannotRead(folder, error.value()));
   std::ranges::sort(found, [](const auto& a, const auto& b) { return a.path.native() < b.path.native(); });
   return found;
+}
+
+ReplicaId IdOfRequestLog(const std::string& service, bool is_access_log) {
+  return ReplicaId{Hash64(is_access_log ? service + " access" : service)};
+}
+
+fs::path RequestLogDirectory(const fs::path& data_dir, const std::string& service, bool is_access_log) {
+  return data_dir / kRequestsFolder /
+         fmt::format("{:016x}-{}", IdOfRequestLog(service, is_access_log).value, service);
 }
 
 fs::path DroppedMarkOf(const fs::path& data_dir, const std::string& service, const char* folder) {

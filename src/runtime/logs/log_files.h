@@ -27,6 +27,10 @@ std::optional<WallMs> LogStampOf(std::string_view line);
 std::optional<WallMs> ModifiedMs(const std::filesystem::path& path);
 
 inline constexpr const char* kRequestsFolder = "requests";  // in DATA, see request_files.h
+// A service has two directories there: one for its failed requests, and one for its access log.
+ReplicaId IdOfRequestLog(const std::string& service, bool is_access_log);
+std::filesystem::path RequestLogDirectory(const std::filesystem::path& data_dir, const std::string& service,
+                                          bool is_access_log);
 
 // An entry of DATA/requests, DATA/replicas or DATA/ended (runtime/process/replica_dir.h).
 struct LogDirectory {

@@ -251,6 +251,7 @@ void LogScanner::FindMatches(Cursor& cursor, std::size_t from) const {
     if (!at_ms) continue;
     if (std::exchange(first, false) || phase_ != Phase::kBackwards) cursor.reached_ms = *at_ms;
     if (*at_ms < command_.since_ms) continue;
+    if (command_.requests && command_.failed && IsUneventfulRequest(line.substr(kTextBegin))) continue;
     if (!grep.empty() && !CountsLeftOut(command_, line) &&
         memmem(line.data() + kTextBegin, line.size() - kTextBegin, grep.data(), grep.size()) == nullptr)
       continue;

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "api/logs/request_line.h"
-#include "base/hash.h"
 #include "runtime/logs/log_files.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
@@ -39,8 +38,8 @@ bool RotateRequestFiles(const std::filesystem::path& directory) {
 
 }  // namespace
 
-RequestFiles::RequestFiles(std::filesystem::path data_dir, std::uint64_t file_bytes)
-    : data_dir_(std::move(data_dir)), file_bytes_(file_bytes) {}
+RequestFiles::RequestFiles(std::filesystem::path data_dir, std::uint64_t file_bytes, bool is_access_log)
+    : data_dir_(std::move(data_dir)), file_bytes_(file_bytes), is_access_log_(is_access_log) {}
 
 void RequestFiles::Add(WallMs now_ms, const std::string& service, std::string_view text) {
   const std::string line = StampedRequestLine(now_ms, text);
@@ -95,7 +94,7 @@ void RequestFiles::WriteBatches() {
 }
 
 bool RequestFiles::Append(const std::string& service, std::string lines) const {
-  const auto directory = data_dir_ / kRequestsFolder / fmt::format("{:016x}-{}", Hash64(service), service);
+  const auto directory = RequestLogDirectory(data_dir_, service, is_access_log_);
   const auto path = directory / kRotatedLogs.front();
   ::mkdir(directory.parent_path().c_str(), 0700);
   ::mkdir(directory.c_str(), 0700);

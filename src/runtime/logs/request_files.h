@@ -1,4 +1,4 @@
-// Stores the lines of requests that failed or were slow (api/logs/request_line.h) in DATA/requests/HASH-SERVICE.
+// Stores the lines of logged requests (api/logs/request_line.h) in DATA/requests/HASH-SERVICE.
 //
 // The files have the names and the format of a replica's output, so LogScanner reads them and PruneLogs deletes them.
 // A service has at most three files. Nothing is written to a full disk; the number of those requests is written later.
@@ -16,10 +16,13 @@
 
 namespace hs {
 
+inline constexpr std::uint64_t kRequestFileBytes = 4 << 20;
+
 // Calls come from one thread, and never wait for the disk. The destructor does.
 class RequestFiles {
  public:
-  explicit RequestFiles(std::filesystem::path data_dir, std::uint64_t file_bytes = 4 << 20);
+  explicit RequestFiles(std::filesystem::path data_dir, std::uint64_t file_bytes = kRequestFileBytes,
+                        bool is_access_log = false);
 
   // `service` must be safe as a part of a file name.
   void Add(WallMs now_ms, const std::string& service, std::string_view text);
@@ -39,6 +42,7 @@ class RequestFiles {
 
   const std::filesystem::path data_dir_;
   const std::uint64_t file_bytes_;
+  const bool is_access_log_;
   std::mutex mutex_;  // guards the next four
   std::map<std::string, Batch> batches_;
   std::size_t bytes_ = 0;

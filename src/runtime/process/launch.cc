@@ -14,6 +14,7 @@
 
 #include "core/jobs/job.h"
 #include "runtime/container/groups.h"
+#include "runtime/container/secrets.h"
 #include "runtime/container/ulimits.h"
 
 namespace hs {
@@ -66,6 +67,13 @@ SpawnRequest RequestOf(std::vector<std::string> argv, const std::vector<std::str
   return request;
 }
 
+Result<void> AddSecrets(const ServiceSpec& spec, const LaunchPlace& place, SpawnRequest& request) {
+  const auto secrets = SecretVariables(spec, place.secrets / fmt::format("{:016x}", place.facts.id.value));
+  if (!secrets) return std::unexpected(secrets.error());
+  SetVariables(request, *secrets);
+  return {};
+}
+
 }  // namespace
 
 Result<ShimStart> StartShim(SpawnRequest request, Fd lock) {
@@ -88,6 +96,7 @@ Result<SpawnRequest> ReplicaRequest(const ServiceSpec& spec, const LaunchPlace& 
   if (JobWords(command) > 0)  // app/cli/jobs/drive_verb.cc
     command = {place.shim.parent_path() / "homeostat", "--data", DataOf(place), "drive"};
   SpawnRequest request = RequestOf({place.shim, place.dir, WorkingDirOf(spec)}, command, spec, place);
+  if (auto added = AddSecrets(spec, place, request); !added) return std::unexpected(added.error());
   if (!names.empty())
     request.environment.insert(request.environment.begin(), "HOMEOSTAT_NAMES=" + names.string());
   if (!binds.empty()) request.environment.insert(request.environment.begin(), "HOMEOSTAT_BINDS=" + binds);
@@ -104,6 +113,7 @@ SpawnRequest BesideRequest(const char* how, const ServiceSpec& spec, const Launc
   std::string dir = WorkingDirOf(spec);
   if (!dir.starts_with('/')) dir = place.dir / dir;
   SpawnRequest request = RequestOf({place.shim, how, dir}, command, spec, place);
+  (void)AddSecrets(spec, place, request);  // The replica's start has read them.
   // The replica's mounts include the resolv.conf that leads to the names of services.
   const std::string mounts = fmt::format("/proc/{}/ns/mnt", place.holder);
   std::error_code unknown;

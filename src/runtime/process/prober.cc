@@ -112,7 +112,7 @@ class NetworkProbe : public std::enable_shared_from_this<NetworkProbe> {
     request_.method(http::verb::get);
     request_.target(probe_.check.path.empty() ? "/" : probe_.check.path);
     request_.version(11);
-    request_.set(http::field::host, address_.ToString());
+    request_.set(http::field::host, probe_.check.host.empty() ? address_.ToString() : probe_.check.host);
     request_.set(http::field::user_agent, "homeostat-health");
     request_.set(http::field::connection, "close");
     http::async_write(socket_, request_, [self = shared_from_this()](error_code error, std::size_t) {
@@ -128,7 +128,12 @@ class NetworkProbe : public std::enable_shared_from_this<NetworkProbe> {
     if (error) return Finish(false, Http(error.message()));
     const unsigned status = answer_.get().result_int();
     const bool healthy = status >= 200 && status < 400;
-    Finish(healthy, healthy ? "" : Http(fmt::format("answered {}", status)));
+    // Django answers 400 to a host that it does not know, and Rails 403.
+    const char* remedy = (status == 400 || status == 403) && probe_.check.host.empty()
+                             ? "; if the app accepts only its own host names, add `host: true` to x-health, "
+                               "which sends the route's host"
+                             : "";
+    Finish(healthy, healthy ? "" : Http(fmt::format("answered {}{}", status, remedy)));
   }
 
   std::string Http(const std::string& what) const {

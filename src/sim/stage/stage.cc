@@ -389,6 +389,8 @@ void Stage::Carry(Output& output) {
     if (own_.erase(kill->id) > 0) Later(1ms, [this, id = kill->id] { Feed(ReplicaExited{id, 0, 9}); });
   } else if (const auto* fetch = std::get_if<FetchBundle>(&output)) {
     Later(50ms, [this, digest = fetch->digest] { Feed(BundleReady{digest}); });
+  } else if (const auto* unpack = std::get_if<UnpackImage>(&output)) {
+    Later(50ms, [this, version = unpack->version] { Feed(ImageUnpacked{version}); });
   } else if (auto* reply = std::get_if<Reply>(&output)) {
     const auto waiting = requests_.extract(reply->request);
     if (!waiting.empty()) waiting.mapped()(std::move(reply->result));

@@ -223,6 +223,8 @@ class ProjectReader {
     CheckUnique(reader_, drafts);
     for (Draft& draft : drafts) {
       compose::WarnOfOpenPorts(draft);
+      compose::WarnOfHiddenClients(draft);
+      compose::FinishHealth(draft);
       compose::NameSelfSignedSecret(draft);
     }
     compose::ConnectServices(project_, drafts);
@@ -344,6 +346,7 @@ class ProjectReader {
     const std::string& name = draft.spec.name;
     if (draft.bundle) file_.bundles.emplace(name, std::move(*draft.bundle));
     if (draft.container) file_.images.emplace(name, std::move(draft.image));
+    if (draft.spec.http && !draft.x_http) file_.routed_by_labels.push_back(name);
     if (!draft.labels.empty()) file_.labels.emplace(name, std::move(draft.labels));
     std::ranges::move(draft.contents, std::back_inserter(file_.contents));
     for (PreloadSource& preload : draft.preloads) {

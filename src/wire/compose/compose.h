@@ -171,6 +171,7 @@ struct ComposeFile {
   bool named_by_folder = false;    // neither the file nor the caller gave the stack a name
   std::string pulled_images = {};  // once the images have been read: JSON, as in api/stacks/pulled_images.h
   std::vector<OutsideInput> inputs = {};
+  std::vector<std::string> routed_by_labels{};  // the services whose routes are not from x-http
 };
 
 // A mount of such a path is a copy of the caller's file, and no path of the box.

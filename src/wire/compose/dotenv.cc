@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -124,6 +125,22 @@ class Dotenv {
       options_.warnings->push_back(fmt::format("{}: {}", line_, what));
   }
 
+  // All variables that are not set share one line.
+  void WarnOfUnset(const std::string& name, const std::string& variable) {
+    std::vector<std::string>* const warnings = options_.warnings;
+    if (warnings == nullptr || !unset_.insert(variable).second) return;
+    if (unset_.size() == 1) {
+      unset_warning_ = warnings->size();
+      return Warn(
+          fmt::format("{}: the variable {} is not set; an empty string is used. Write $$ for a dollar sign",
+                      name, variable));
+    }
+    if (unset_warning_ >= warnings->size()) return;
+    std::string& line = (*warnings)[unset_warning_];
+    if (unset_.size() > 2) line.pop_back();
+    line += fmt::format("{}{})", unset_.size() == 2 ? " (also " : ", ", variable);
+  }
+
   std::unexpected<Error> NoAssignment(std::string_view text) const {
     return Wrong(
         fmt::format("\"{}\" is not NAME=VALUE", CleanText(TrimEnd(text.substr(0, text.find('\n'))), 40)));
@@ -179,10 +196,7 @@ class Dotenv {
     std::vector<std::string> unset;
     auto filled = Interpolate(value, visible_, ReplicaNames::kFilled, unset);
     if (!filled) return Wrong(filled.error().message);
-    for (const std::string& variable : unset) {
-      Warn(fmt::format("{}: the variable {} is not set; an empty string is used. Write $$ for a dollar sign",
-                       name, CleanText(variable, 80)));
-    }
+    for (const std::string& variable : unset) WarnOfUnset(name, CleanText(variable, 80));
     return Keep(name, std::move(*filled));
   }
 
@@ -197,8 +211,10 @@ class Dotenv {
   static constexpr std::size_t kWarningsMax = 100;
 
   std::string_view rest_;
-  const char* counted_;      // line_ counts the line ends before it
-  std::ptrdiff_t line_ = 1;  // where the statement at hand begins
+  const char* counted_;  // line_ counts the line ends before it
+  std::set<std::string> unset_;
+  std::size_t unset_warning_ = 0;  // its place among the warnings
+  std::ptrdiff_t line_ = 1;        // where the statement at hand begins
   const std::map<std::string, std::string>& outer_;
   std::map<std::string, std::string> visible_;  // to a `$NAME`
   DotenvOptions options_;                       // `earlier` grows into the result

@@ -103,6 +103,7 @@ struct Draft {
   std::vector<HttpRoute> closed;  // of labels that doors cannot follow
   std::optional<Spot> socket;     // Docker's, which is not there
   std::optional<Spot> health;
+  std::optional<Spot> health_host;                         // where x-health asks for the route's host
   std::optional<Spot> nvidia;                              // `runtime`, where it asks for GPUs
   std::vector<std::pair<std::string, Spot>> dependencies;  // ServiceSpec::name of each
   std::optional<Spot> replicas;
@@ -139,6 +140,12 @@ KeyTable DeviceKeys(Draft& draft);       // devices, gpus, runtime: containers o
 KeyTable HostKeys(Draft& draft);         // network_mode, hostname, dns, ...: containers only
 KeyTable LimitKeys(Draft& draft);        // cpus, mem_limit, ...: containers only
 
+// Once the routes are known.
+void FinishHealth(Draft& draft);
+
+// Mail and web servers need their clients' addresses, which a published port hides.
+void WarnOfHiddenClients(Draft& draft);
+
 // Numbers for the ports that the file publishes without one. The same file always gets the same.
 void GivePorts(Reader& reader, const std::string& stack, std::vector<Draft>& drafts);
 
@@ -159,6 +166,8 @@ void FinishDevices(Draft& draft);
 void AddRoute(Draft& draft, const Spot& spot, HttpRoute route);
 // Of one of its routes. Several for one route count together. False: they contradict one another.
 bool AddRule(Draft& draft, RouteRule rule);
+// `ports`: the container ports that routes name, in the order of the file. The last one is the service's port.
+void SetRoutePorts(Draft& draft, const std::vector<std::pair<HttpRoute, std::uint16_t>>& ports);
 // `name`: of the cookie; empty: one that no other service has.
 void SetStickyCookie(Draft& draft, const Spot& spot, const std::string& name);
 // Once the routes of all services are known: no wider route leads to what is closed.

@@ -59,9 +59,11 @@ class EnvironmentReader {
         const Variables& callers = reader_.VariablesOf(at);
         const auto found = callers.find(variable.key);
         if (found == callers.end()) {
-          reader_.Warn(at,
-                       "the variable has no value and is not set in the shell or in .env, so the service "
-                       "does not get it");
+          reader_.WarnOfOne(
+              at,
+              "the variable has no value and is not set in the shell or in .env, so the service "
+              "does not get it",
+              "no value " + variable.key, "no value", variable.key);
           draft_.unset_variables.push_back(variable.key);
           draft_.variables.erase(variable.key);
           std::erase_if(draft_.templates, [&](const auto& entry) { return entry.first == variable.key; });

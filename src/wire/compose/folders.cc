@@ -119,11 +119,12 @@ class Folders {
       draft.preloads.push_back(
           {volume.name, root.empty() ? "." : root, draft.reader.Place(folder.spot), volume.one_file});
     if (folder.file && !volume.one_file && draft.reader.Look(folder.path) == PathKind::kMissing) {
-      draft.reader.Warn(folder.spot,
-                        fmt::format("the file {} does not exist, so an empty folder is mounted in its place, "
-                                    "unless the volume already contains the file",
-                                    folder.path),
-                        "missing " + folder.path);
+      draft.reader.WarnOfOne(
+          folder.spot,
+          fmt::format("the file {} does not exist, so an empty folder is mounted in its place, "
+                      "unless the volume already contains the file",
+                      folder.path),
+          "missing " + folder.path, "missing in a volume", folder.path);
     }
   }
 
@@ -147,12 +148,12 @@ class Folders {
   static void SendFile(Draft& draft, const Folder& file) {
     Mount& mount = draft.spec.mounts[file.mount];
     if (!mount.read_only) {
-      draft.reader.Warn(
+      draft.reader.WarnOfOne(
           file.spot,
           fmt::format(
               "{} is mounted read-only; add :rw if the service writes it, or :ro to silence this warning",
               file.path),
-          "read-only " + file.path);
+          "read-only " + file.path, "read-only file", file.path);
     }
     mount.kind = MountKind::kContent;
     mount.read_only = true;
@@ -164,9 +165,9 @@ class Folders {
                           .place = draft.reader.Place(file.spot)};
     if (draft.reader.Look(file.path) == PathKind::kMissing) {
       // As with Docker, which makes a folder of it.
-      draft.reader.Warn(file.spot,
-                        fmt::format("there is no file {}, so the service gets an empty one", file.path),
-                        "missing " + file.path);
+      draft.reader.WarnOfOne(file.spot,
+                             fmt::format("there is no file {}, so the service gets an empty one", file.path),
+                             "missing " + file.path, "missing file", file.path);
       content.text.emplace();
     }
     draft.contents.push_back(std::move(content));
@@ -176,9 +177,9 @@ class Folders {
     Mount& mount = draft.spec.mounts[folder.mount];
     const std::string shown = folder.path.empty() ? "." : folder.path;
     if (draft.reader.Look(folder.path) == PathKind::kMissing) {
-      draft.reader.Warn(folder.spot,
-                        fmt::format("{} does not exist, so the service gets an empty folder", shown),
-                        "missing " + folder.path);
+      draft.reader.WarnOfOne(folder.spot,
+                             fmt::format("{} does not exist, so the service gets an empty folder", shown),
+                             "missing " + folder.path, "missing folder", shown);
     } else if (!mount.read_only) {
       draft.reader.Warn(
           folder.spot,

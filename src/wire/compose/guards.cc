@@ -104,6 +104,7 @@ bool Middlewares::AddOne(const Settings& settings, Passage& passage) {
                       std::back_inserter(rule.ask_headers));
     if (rule.ask.empty()) return false;
   }
+  passage.compresses |= has("compress") && !has("compress.") && Lower(value("compress")) != "false";
   // An own page for some errors: for who has not logged in, the one where that is done.
   constexpr std::string_view kWanted = "{url}";
   const std::string_view query = value("errors.query");

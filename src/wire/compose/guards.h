@@ -22,7 +22,8 @@ struct Passage {
   RouteRule rule;       // apart from its route
   std::string page;     // with the form to log in
   std::vector<std::string> strips;  // prefixes, of which the one counts that the path has
-  bool to_https = false;            // plain HTTP is redirected
+  bool compresses = false;
+  bool to_https = false;  // plain HTTP is redirected
   std::vector<std::string>
       lost;  // middlewares that let all requests through and are not carried over, each with why
 

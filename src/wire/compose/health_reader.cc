@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+#include "core/model/hosts.h"
 #include "wire/compose/draft.h"
 #include "wire/names.h"
 
@@ -59,6 +61,7 @@ class HealthReader {
            health_.kind = HealthKind::kHttp;
            if (auto path = UrlPath(reader_, at)) health_.path = std::move(*path);
          }},
+        {"host", [&](const Spot& at) { Host(at); }},
         {"tcp",
          [&](const Spot& at) {
            const auto wanted = reader_.Bool(at);
@@ -75,9 +78,23 @@ class HealthReader {
     reader_.Keys(spot, handlers);
     if (kinds != 1 && spot.node->kind == YamlNode::Kind::kMap)
       reader_.Problem(spot, "needs either `http: /path` or `tcp: true`");
+    if (health_.kind == HealthKind::kTcp && (draft_.health_host || !health_.host.empty()))
+      reader_.Problem(spot, "has `host`, which needs `http: /path`");
   }
 
  private:
+  // true, or a name.
+  void Host(const Spot& spot) {
+    const std::string text = Lower(reader_.NonEmpty(spot).value_or("false"));
+    if (text == "true" || text == "yes" || text == "on") {
+      draft_.health_host = spot;
+    } else if (!IsWord(text, ".-_:", 260)) {
+      reader_.Problem(spot, "must be a host name, or true for the host of the service's route");
+    } else if (text != "false" && text != "no" && text != "off") {
+      health_.host = text;
+    }
+  }
+
   void FillDefaults() {
     if (health_.interval == 0s) health_.interval = 30s;
     if (health_.timeout == 0s) health_.timeout = 30s;
@@ -143,6 +160,22 @@ class HealthReader {
 };
 
 }  // namespace
+
+void FinishHealth(Draft& draft) {
+  if (!draft.health_host) return;
+  for (const HttpRoute& route : AllRoutes(draft.spec.http, draft.spec.more_routes)) {
+    const auto redirects = [&](const RouteRule& rule) {
+      return rule.route == route && !rule.redirect.empty();
+    };
+    if (route.host.empty() || IsWildcard(route.host) ||
+        std::ranges::any_of(draft.spec.route_rules, redirects))
+      continue;
+    draft.spec.health.host = route.host;
+    return;
+  }
+  draft.reader.Problem(*draft.health_host,
+                       "is true, but no route of the service has a host without *: give the name instead");
+}
 
 KeyTable HealthKeys(Draft& draft) {
   return {{"healthcheck", [&draft](const Spot& at) { HealthReader(draft).HealthCheckKey(at); }},

@@ -45,6 +45,7 @@ struct RuleRead {
   std::vector<HttpRoute> routes;
   std::vector<HttpRoute> without;  // parts of them that it leaves out
   std::vector<std::string> from;   // addresses, if it is for some only
+  std::vector<std::string> deny;   // addresses that it leaves out
   bool exact = false;              // it is not for what is below its paths
   bool known = false;              // false: doors would let in more than it does
 };
@@ -52,10 +53,10 @@ struct RuleRead {
 // What keeps requests out by something else than host, path and address.
 constexpr std::string_view kUnknown[] = {"Header", "Query", "Method(", "PathRegexp(", "!"};
 
-// Takes `!PathPrefix(`/a`)` and `!Path(`/a`)` out of a rule. Returns their paths.
-std::vector<std::string> TakeExceptions(std::string& rule) {
+// Takes parts such as `!PathPrefix(`/a`)` out of a rule. Returns their arguments.
+std::vector<std::string> TakeExceptions(std::string& rule, std::initializer_list<std::string_view> names) {
   std::vector<std::string> paths;
-  for (const std::string_view name : {"!PathPrefix", "!Path"}) {
+  for (const std::string_view name : names) {
     for (std::size_t at = 0; (at = rule.find(fmt::format("{}(", name))) != std::string::npos;) {
       const std::size_t end = std::min(rule.find(')', at), rule.size() - 1) + 1;
       std::ranges::move(Arguments(std::string_view(rule).substr(at, end - at), name),
@@ -69,7 +70,8 @@ std::vector<std::string> TakeExceptions(std::string& rule) {
 // Every host with every path: also where a rule joins some of them only, which is rare. None: doors do not know it.
 RuleRead ReadRule(std::string rule) {
   RuleRead read;
-  const std::vector<std::string> without = TakeExceptions(rule);
+  const std::vector<std::string> without = TakeExceptions(rule, {"!PathPrefix", "!Path"});
+  read.deny = TakeExceptions(rule, {"!ClientIP"});
   const auto has = [&](std::string_view word) { return rule.find(word) != std::string::npos; };
   read.exact = has("Path(");
   read.from = Arguments(rule, "ClientIP");
@@ -77,7 +79,7 @@ RuleRead ReadRule(std::string rule) {
   std::vector<std::string> paths = Arguments(rule, read.exact ? "Path" : "PathPrefix");
   read.known = (!hosts.empty() || (!paths.empty() && !has("HostRegexp"))) &&
                std::ranges::none_of(kUnknown, has) &&
-               (!has("||") || (read.from.empty() && without.empty())) &&
+               (!has("||") || (read.from.empty() && read.deny.empty() && without.empty())) &&
                !(read.exact && std::ranges::find(paths, "/") != paths.end());
   if (hosts.empty()) hosts.emplace_back();
   if (paths.empty()) paths.emplace_back("/");
@@ -225,6 +227,9 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
   bool enabled = true, certified = false;
   std::vector<Rule> rules;
   std::map<std::string, std::string> middlewares, entry_points;  // by router
+  std::map<std::string, std::string> services;                   // by router
+  std::map<std::string, std::uint16_t> ports;                    // by the name of Traefik's service
+  std::set<std::string> logged;                                  // routers
   std::uint16_t port = 0;
   const std::vector<KeyValue> labels = draft.reader.KeyValues(spot);
   for (const KeyValue& label : labels) {
@@ -244,6 +249,12 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
       middlewares[""] = "traefik.frontend.auth";
     if (is("traefik.http.services.", ".loadbalancer.server.port") || key == "traefik.port")
       port = PortIn(value);
+    if (is("traefik.http.services.", ".loadbalancer.server.port"))
+      ports[std::string(Split(key, '.')[3])] = port;
+    if (is("traefik.http.routers.", ".service"))
+      services[key.substr(0, key.rfind('.'))] = Lower(value.substr(0, value.find('@')));
+    if (is("traefik.http.routers.", ".observability.accesslogs") && Lower(value) == "true")
+      logged.insert(key.substr(0, key.rfind(".observability.")));
     draft.labels.emplace_back(label.key, value);
   }
   if (!enabled) return;
@@ -255,8 +266,20 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
   const std::set<std::string> secure_routers = SecureRouters(labels);
   std::vector<std::pair<Spot, HttpRoute>> routes, secure;
   std::vector<HttpRoute> closed, plain;
+  std::vector<std::pair<HttpRoute, std::uint16_t>> route_ports;
   for (const Rule& rule : rules) {
     RuleRead read = ReadRule(rule.text);
+    // Traefik passes the addresses that one router leaves out to the next, but a door would refuse them.
+    const auto takes_the_rest = [&](const Rule& other) {
+      const RuleRead rest = ReadRule(other.text);
+      return rest.deny != read.deny && std::ranges::any_of(rest.routes, [&](const HttpRoute& route) {
+               return std::ranges::count(read.routes, route.host, &HttpRoute::host) > 0;
+             });
+    };
+    if (!read.deny.empty() && std::ranges::any_of(rules, takes_the_rest)) {
+      read.known = false;
+      read.deny.clear();
+    }
     Passage passage = draft.project.middlewares.PassageOf(middlewares[rule.router]);
     std::ranges::move(Arguments(rule.text, "Strip"), std::back_inserter(passage.strips));
     for (HttpRoute& route : read.routes) {
@@ -264,7 +287,8 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
       if (passage.RuleFor(ascii).strip != passage.RuleFor(route).strip)
         route = ascii;  // as its prefix is written
     }
-    if (!JoinRules({.from = read.from}, passage.rule) || !WhyNoRule(passage.rule).empty())
+    passage.rule.access_log = logged.contains(rule.router);
+    if (!JoinRules({.from = read.from, .deny = read.deny}, passage.rule) || !WhyNoRule(passage.rule).empty())
       passage.unknown = "ClientIP";
     if (AreForSome(entry_points[rule.router])) passage.unknown = "entry point " + entry_points[rule.router];
     for (const HttpRoute& route : read.routes) {
@@ -272,6 +296,11 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
         passage.unknown = "another router with the same host and path";
       if (!passage.unknown.empty() || (!read.known && KeepsOut(passage.rule))) closed.push_back(route);
       if (read.known) routes.emplace_back(rule.spot, route);
+      if (read.known && passage.unknown.empty()) {
+        draft.spec.compress |= passage.compresses;
+        const std::uint16_t own = ports[services[rule.router]];
+        if (own != 0 || port != 0) route_ports.emplace_back(route, own != 0 ? own : port);
+      }
       const bool https_only = passage.to_https || secure_routers.contains(rule.router);
       if (read.known && rule.text.contains("Host(") && !(https_only && route.host.empty()))
         WarnOfIncompleteHost(draft.reader, rule.spot, route.host);
@@ -308,6 +337,12 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
     if (std::ranges::none_of(closed, [&](const HttpRoute& other) { return IsSameRoute(other, route); }))
       AddRoute(draft, at, std::move(route));
   }
+  // The port of the last label stays the service's own, if a route leads there.
+  std::erase_if(route_ports, [&](const auto& entry) {
+    return std::ranges::count(AllRoutes(draft.spec.http, draft.spec.more_routes), entry.first) == 0;
+  });
+  std::ranges::stable_partition(route_ports, [&](const auto& entry) { return entry.second != port; });
+  SetRoutePorts(draft, route_ports);
   std::ranges::move(closed, std::back_inserter(draft.closed));
   std::erase_if(draft.spec.route_rules, [&](const RouteRule& rule) {
     const std::vector<HttpRoute> all = AllRoutes(draft.spec.http, draft.spec.more_routes);

@@ -127,6 +127,10 @@ class MountReader {
            [&](const Spot& at) {
              if (const auto mode = reader_.NonEmpty(at)) mount.mode = Mode(at, *mode);
            }},
+          {"x-variable",
+           [&](const Spot& at) {
+             if (secret) ReadSecretVariable(reader_, at, mount);
+           }},
       };
       if (entry.node->kind == YamlNode::Kind::kMap) {
         reader_.Keys(entry, handlers);

@@ -45,6 +45,7 @@ constexpr std::string_view kCarriedMiddlewares[] = {"basicauth.users",
                                                     "forwardauth.authresponseheaders",
                                                     "stripprefix.prefixes",
                                                     "chain.middlewares",
+                                                    "compress",
                                                     "redirectscheme.scheme"};
 // They tell Traefik where to find a service, or ask for what doors do in any case.
 constexpr std::string_view kHarmlessLabels[] = {"docker.network",

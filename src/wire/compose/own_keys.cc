@@ -18,6 +18,7 @@ constexpr OwnKeys kOwnKeyTable[] = {
     {"services.NAME", "x-bus x-first-slot x-outliers x-stored x-survive"},
     {"", "x-survive"},
     {"services.NAME.ports[]", "x-proxy-protocol", Misspelling::kRefusedInContainers},
+    {"services.NAME.secrets[]", "x-variable"},
     {"volumes.NAME", "x-copies", Misspelling::kRefused},
     {"volumes.NAME.x-copies", kKeysOfCopies},
     {"volumes.NAME.x-copies.keep", kKeysOfKeep},
@@ -26,10 +27,11 @@ constexpr OwnKeys kOwnKeyTable[] = {
     {"services.NAME.volumes[].x-copies.keep", kKeysOfKeep},
     {"services.NAME.x-bus", "events"},
     {"services.NAME.x-cron", "schedule time_zone overlap timeout"},
-    {"services.NAME.x-health", "http tcp interval timeout start_period retries"},
+    {"services.NAME.x-health", "http host tcp interval timeout start_period retries"},
     {"services.NAME.x-http",
      "host path port users from strip ask ask_headers ask_page redirect timeout rate_limit headers tls "
-     "protocol sticky"},
+     "protocol sticky deny compress error_page access_log"},
+    {"services.NAME.x-http.error_page", "content"},
     {"services.NAME.x-http.rate_limit", "requests period"},
     {"services.NAME.x-http.redirect", "match to permanent"},
     {"services.NAME.x-http.sticky", "cookie"},
@@ -94,6 +96,14 @@ std::vector<std::string_view> OwnKeysNear(std::string_view written) {
     }
   }
   return near;
+}
+
+bool ResemblesOwnKey(std::string_view written, std::string_view key) {
+  constexpr std::size_t kStemMin = 5;  // with the x-
+  const std::string plain = Lower(written);
+  const auto stem = static_cast<std::size_t>(std::ranges::mismatch(plain, key).in1 - plain.begin());
+  return (stem >= kStemMin && stem + 1 >= std::min(plain.size(), key.size())) ||
+         (key == "x-copies" && (plain == "x-backup" || plain == "x-backups"));
 }
 
 bool IsMisspellingOf(std::string_view written, std::string_view key) {

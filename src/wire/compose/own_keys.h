@@ -30,4 +30,7 @@ std::vector<std::string_view> OwnKeysNear(std::string_view written);
 // Returns whether `written` is within one edit of a short key, or within two edits of a longer one.
 bool IsMisspellingOf(std::string_view written, std::string_view key);
 
+// Returns whether `written` is another form of the extension `key`, as x-copy is of x-copies. Released versions ignored those.
+bool ResemblesOwnKey(std::string_view written, std::string_view key);
+
 }  // namespace hs::compose

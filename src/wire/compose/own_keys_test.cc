@@ -53,7 +53,7 @@ TEST(ComposeOwnKeys, EachKeyIsReadInItsPlaceAndNamedInEveryOther) {
   // Compose has keys of these names too.
   homes["dns"].insert("services.NAME");
   homes["protocol"].insert("services.NAME.ports[]");
-  homes["target"].insert({"services.NAME.ports[]", "services.NAME.volumes[]"});
+  homes["target"].insert({"services.NAME.ports[]", "services.NAME.volumes[]", "services.NAME.secrets[]"});
   for (const compose::OwnKeys& row : compose::OwnKeyTable()) {
     for (const std::string_view key : Split(row.keys, ' ')) {
       for (const std::string_view place : key.starts_with("x-") ? all : places) {

@@ -286,6 +286,25 @@ void GivePorts(Reader& reader, const std::string& stack, std::vector<Draft>& dra
   }
 }
 
+void WarnOfHiddenClients(Draft& draft) {
+  for (const auto& [port, spot] : draft.ports) {
+    const bool is_local = port.address.starts_with("127.") || port.address == "::1";
+    if (port.udp || port.http || port.on_host || port.header || is_local) continue;
+    const bool is_mail = port.port == 25;
+    if (!is_mail && (draft.spec.http || (port.port != 80 && port.port != 443))) continue;
+    draft.reader.WarnOfOne(
+        spot,
+        fmt::format("port {} hides the addresses of its clients, so {}. To pass them on, use {}{}"
+                    "`x-proxy-protocol: true` on the port",
+                    port.port,
+                    is_mail ? "a mail server that trusts its own network relays for everybody"
+                            : "the app sees its own box as the client",
+                    is_mail ? "" : "a route (x-http), or ", draft.container ? "`mode: host` or " : ""),
+        fmt::format("hidden clients {}", port.port), is_mail ? "hidden mail clients" : "hidden clients",
+        fmt::format("port {}", port.port));
+  }
+}
+
 KeyTable PortKeys(Draft& draft) {
   return {{"ports", [&draft](const Spot& at) { PortReader(draft).Ports(at); }},
           {"x-inner-ports", [&draft](const Spot& at) { PortReader(draft).InnerPorts(at); }},

@@ -263,6 +263,23 @@ std::uint16_t ReadMtu(Reader& reader, const Spot& options) {
   return 0;
 }
 
+// Released versions accepted any value of `ipam`, so no form of it is a problem.
+void WarnOfSubnets(Reader& reader, const Spot& ipam) {
+  const auto config = std::ranges::find(ipam.node->map, "config", &YamlEntry::key);
+  if (config == ipam.node->map.end()) return;
+  for (const YamlPtr& pool : config->value->list) {
+    const auto entry = std::ranges::find(pool->map, "subnet", &YamlEntry::key);
+    const std::string subnet = entry == pool->map.end() ? "" : reader.Filled(*entry->value);
+    if (!IsLine(subnet, 64) || subnet.empty()) continue;
+    reader.WarnOfOne(ipam,
+                     fmt::format("the subnet {} is ignored: containers get addresses from their box's range, "
+                                 "unless they have an ipv4_address. If a service trusts that subnet, set "
+                                 "container-range on the boxes, and let it trust that range",
+                                 subnet),
+                     "subnet " + subnet, "subnet", subnet);
+  }
+}
+
 void ReadNetworks(Reader& reader, const Spot& spot, Project& project) {
   project.networks["default"] = {fmt::format("{}_default", project.stack), false};
   ForEach(reader, spot, [&](const std::string& key, const Spot& entry) {
@@ -277,9 +294,9 @@ void ReadNetworks(Reader& reader, const Spot& spot, Project& project) {
     table.push_back({"enable_ipv6", [&](const Spot& at) {
                        if (reader.Text(at) != "") Set(reader.Bool(at), network.ipv6);
                      }});
+    table.push_back({"ipam", [&](const Spot& at) { WarnOfSubnets(reader, at); }});
     // Boxes give out addresses, and what goes from one to another is encrypted in any case.
-    for (const char* quiet : {"attachable", "enable_ipv4", "ipam"})
-      table.push_back({quiet, [](const Spot&) {}});
+    for (const char* quiet : {"attachable", "enable_ipv4"}) table.push_back({quiet, [](const Spot&) {}});
     ReadEntry(reader, entry, table);
     network.name = declaration.Unique(project.stack, key);
     const bool own = driver.empty() || driver == "bridge" || driver == "overlay" || driver == "default";

@@ -93,6 +93,15 @@ void Reader::Warn(const Spot& spot, std::string_view what, std::string_view grou
   }
 }
 
+void Reader::WarnOfOne(const Spot& spot, std::string_view what, std::string_view group, std::string_view kind,
+                       std::string_view subject) {
+  const std::size_t before = warnings_.size();
+  Warn(spot, what, group);
+  if (warnings_.size() == before) return;
+  warnings_.back().kind = kind;
+  warnings_.back().subject = Shown(subject);
+}
+
 void Reader::Missing(const Spot& spot, std::string_view path, std::string_view why) {
   if (missing_names_.emplace(path).second)
     missing_.push_back({spot.mark, Format(spot.mark, spot.path, fmt::format("{}: {}", Shown(path), why))});
@@ -161,7 +170,8 @@ std::optional<std::string> Reader::Text(const Spot& spot) {
     return std::nullopt;
   }
   for (const auto& name : unset)
-    Warn(spot, fmt::format("the variable {} is not set; an empty string is used", Shown(name)), "$" + name);
+    WarnOfOne(spot, fmt::format("the variable {} is not set; an empty string is used", Shown(name)),
+              "$" + name, "unset", name);
   if (!IsText(*text, kComposeBytesMax)) {
     Problem(spot, "is not UTF-8 text");
     return std::nullopt;
@@ -388,9 +398,19 @@ std::vector<std::string> Reader::TakeWarnings() {
   for (const std::string& name : missing_names_) {
     if (const auto told = groups_.find(name); told != groups_.end()) warnings_[told->second].text.clear();
   }
+  std::map<std::string, std::vector<std::string>> subjects;  // by kind
+  for (Note& warning : warnings_) {
+    if (warning.text.empty() || warning.kind.empty()) continue;
+    if (subjects.contains(warning.kind)) warning.text.clear();
+    subjects[warning.kind].push_back(warning.subject);
+  }
   for (Note& warning : warnings_) {
     if (warning.text.empty()) continue;
-    if (warning.more > 0) warning.text += fmt::format(" ({} more)", warning.more);
+    if (const std::vector<std::string>& all = subjects[warning.kind]; all.size() > 1) {
+      warning.text += fmt::format(" (also {})", fmt::join(all.begin() + 1, all.end(), ", "));
+    } else if (warning.more > 0) {
+      warning.text += fmt::format(" ({} more)", warning.more);
+    }
     texts.push_back(std::move(warning.text));
   }
   return texts;

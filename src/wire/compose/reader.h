@@ -61,6 +61,9 @@ class Reader {
   void Problem(Mark mark, std::string_view path, std::string_view why);
   // Warnings of the same `group` are one, which says how many more there are. No group: the key and the text.
   void Warn(const Spot& spot, std::string_view what, std::string_view group = {});
+  // The same for a warning that is about one `subject`, such as a file. Those of one `kind` share a line, which lists the others.
+  void WarnOfOne(const Spot& spot, std::string_view what, std::string_view group, std::string_view kind,
+                 std::string_view subject);
   // A file is not there, or a variable not set, that a deploy needs. Told once for each.
   void Missing(const Spot& spot, std::string_view path, std::string_view why);
   std::string Place(const Spot& spot) const;
@@ -131,6 +134,7 @@ class Reader {
     Mark mark;
     std::string text;
     std::size_t more = 0;  // of the same group
+    std::string kind{}, subject{};
   };
   void CheckVariables(const Spot& spot);
   std::string Format(Mark mark, std::string_view path, std::string_view what) const;

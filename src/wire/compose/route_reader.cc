@@ -23,13 +23,14 @@ class RouteReader {
  public:
   explicit RouteReader(Draft& draft) : draft_(draft), reader_(draft.reader), spec_(draft.spec) {}
 
-  // One route, or a list of them. Of a list, `port`, `protocol`, `sticky` and `tls` count wherever they are.
+  // One route, or a list of them. Of a list, `compress`, `protocol`, `sticky` and `tls` count wherever they are.
   void Read(const Spot& spot) {
     spec_.http.reset();
     spec_.more_routes.clear();
     spec_.route_rules.clear();
     spec_.http_protocol = HttpProtocol::kHttp1;
     spec_.sticky.clear();
+    spec_.compress = false;
     if (IsSelfSigned(spec_.tls)) spec_.tls = {};
     draft_.x_http = true;
     if (spot.node->kind == YamlNode::Kind::kList) {
@@ -38,6 +39,7 @@ class RouteReader {
       Route(spot);
     }
     if (!spec_.http) spec_.http.emplace();
+    SetRoutePorts(draft_, ports_);
     draft_.http = spot;
     if (tls_) Tls(*tls_, spec_.http->host);
   }
@@ -46,6 +48,7 @@ class RouteReader {
   void Route(const Spot& spot) {
     std::vector<std::string> hosts;
     std::string page;
+    std::uint16_t port = 0;
     RouteRule rule;
     KeyTable handlers = {
         {"host",
@@ -70,6 +73,10 @@ class RouteReader {
         {"path", [&](const Spot& at) { Path(at, rule.route.path); }},
         {"users", [&](const Spot& at) { Users(at, rule.users); }},
         {"from", [&](const Spot& at) { From(at, rule.from); }},
+        {"deny", [&](const Spot& at) { rule.deny = reader_.Texts(at); }},
+        {"access_log", [&](const Spot& at) { Set(reader_.Bool(at), rule.access_log); }},
+        {"error_page", [&](const Spot& at) { ErrorPage(at, rule.error_page); }},
+        {"compress", [&](const Spot& at) { Compress(at); }},
         {"strip", [&](const Spot& at) { Set(UrlPath(reader_, at), rule.strip); }},
         {"ask", [&](const Spot& at) { Set(reader_.NonEmpty(at), rule.ask); }},
         {"ask_headers", [&](const Spot& at) { rule.ask_headers = reader_.Texts(at); }},
@@ -87,8 +94,7 @@ class RouteReader {
         {"sticky", [&](const Spot& at) { Sticky(at); }},
     };
     if (draft_.container)
-      handlers.push_back(
-          {"port", [&](const Spot& at) { Set(reader_.Integer(at, 1, 65535), spec_.container->port); }});
+      handlers.push_back({"port", [&](const Spot& at) { Set(reader_.Integer(at, 1, 65535), port); }});
     reader_.Keys(spot, handlers);
     while (rule.strip.ends_with('/')) rule.strip.pop_back();
     while (rule.redirect.ends_with('/')) rule.redirect.pop_back();  // the path follows, and begins with one
@@ -102,10 +108,17 @@ class RouteReader {
       rule.route.path = InAscii(rule.route.path);
     }
     if (const std::string why = WhyNoRule(rule); !why.empty()) return reader_.Problem(spot, why);
+    const auto has_other_page = [&](const RouteRule& other) {
+      return !other.error_page.empty() && other.error_page != rule.error_page;
+    };
+    if (!rule.error_page.empty() && std::ranges::any_of(spec_.route_rules, has_other_page))
+      return reader_.Problem(
+          spot, "has another error_page than an earlier route, but one page serves the whole service");
     if (hosts.empty()) hosts.emplace_back();
     for (std::string& host : hosts) {
       rule.route.host = std::move(host);
       AddRoute(draft_, spot, rule.route);
+      if (port != 0) ports_.emplace_back(rule.route, port);
       if (!AddRule(draft_, rule))
         reader_.Problem(spot, "has the same host and path as another route, but different rules");
     }
@@ -126,6 +139,33 @@ class RouteReader {
                    "is empty, so this route is open to every address. List the allowed addresses, or set the "
                    "variable that supplies them",
                    spot.path);
+  }
+
+  void Compress(const Spot& spot) {
+    const std::optional<bool> wanted = reader_.Bool(spot);
+    if (wanted && compress_ && wanted != compress_)
+      return reader_.Problem(spot, "differs from that of another route, but applies to the whole service");
+    compress_ = wanted;
+    spec_.compress = wanted.value_or(false);
+  }
+
+  // A file, or a mapping with the page itself.
+  void ErrorPage(const Spot& spot, std::string& page) {
+    if (spot.node->kind == YamlNode::Kind::kMap) {
+      const Reader::Handler handlers[] = {
+          {"content", [&](const Spot& at) { Set(reader_.NonEmpty(at), page); }}};
+      reader_.Keys(spot, handlers);
+      if (page.empty()) reader_.Problem(spot, "needs `content`, or must be the path of a file");
+      return;
+    }
+    const std::optional<std::string> written = reader_.NonEmpty(spot);
+    if (!written) return;
+    const std::string path = reader_.PathAt(spot, *written);
+    auto text = reader_.ReadFile(path);
+    if (!text) return reader_.Problem(spot, fmt::format("the file {} {}", path, text.error().message));
+    if (text->empty() || !IsText(*text, text->size()))
+      return reader_.Problem(spot, fmt::format("the file {} is empty, or is not written in UTF-8", path));
+    page = *std::move(text);
   }
 
   // A URL, or a mapping with a pattern.
@@ -264,6 +304,8 @@ class RouteReader {
   Reader& reader_;
   ServiceSpec& spec_;
   std::optional<Spot> tls_;
+  std::optional<bool> compress_;
+  std::vector<std::pair<HttpRoute, std::uint16_t>> ports_;
 };
 
 }  // namespace
@@ -276,6 +318,16 @@ void AddRoute(Draft& draft, const Spot& spot, HttpRoute route) {
   } else if (*spec.http != route && std::ranges::find(spec.more_routes, route) == spec.more_routes.end()) {
     spec.more_routes.push_back(std::move(route));
     std::ranges::sort(spec.more_routes);
+  }
+}
+
+void SetRoutePorts(Draft& draft, const std::vector<std::pair<HttpRoute, std::uint16_t>>& ports) {
+  if (ports.empty()) return;
+  draft.spec.container->port = ports.back().second;
+  std::map<HttpRoute, std::uint16_t> last;
+  for (const auto& [route, port] : ports) last[route] = port;
+  for (const auto& [route, port] : last) {
+    if (port != ports.back().second) AddRule(draft, {.route = route, .port = port});
   }
 }
 
@@ -341,7 +393,10 @@ void WarnOfOpenPorts(Draft& draft) {
   const std::uint16_t served = draft.spec.container ? draft.spec.container->port : 0;
   for (const auto& [port, spot] : draft.ports) {
     const bool is_the_doors = port.port == 80 || port.port == 443;
-    if (port.udp || is_the_doors || (served != 0 && port.target != served)) continue;
+    if (port.udp || is_the_doors ||
+        (served != 0 && port.target != served &&
+         std::ranges::count(draft.spec.route_rules, port.target, &RouteRule::port) == 0))
+      continue;
     draft.reader.Warn(spot, fmt::format("port {} is open to everybody: direct connections to a published "
                                         "port bypass the route's access rules. Remove the port from `ports`",
                                         port.port));

@@ -140,6 +140,14 @@ class ServiceReader {
       spec_.ipv4_address.clear();
     }
     spec_.environment.assign(draft_.variables.begin(), draft_.variables.end());
+    for (const Mount& mount : spec_.mounts) {
+      if (mount.variable.empty()) continue;
+      if (draft_.variables.contains(mount.variable) ||
+          std::ranges::count(spec_.mounts, mount.variable, &Mount::variable) > 1)
+        reader_.Problem(spot, fmt::format("the variable {} gets its value from a secret (x-variable), and "
+                                          "from another place too: remove one of them",
+                                          mount.variable));
+    }
     if (spec_.environment.size() > 1024) reader_.Problem(spot, "has more than 1024 variables");
     if (!draft_.container && !command_ && spot.node->kind == YamlNode::Kind::kMap)
       reader_.Problem(spot, "has no image and no command; give one of them");

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "core/intent/keys.h"
+#include "core/model/mounts.h"
 #include "core/volumes/mount_changes.h"
 #include "wire/names.h"
 
@@ -48,6 +49,12 @@ void ReadStoredService(Draft& draft, const Spot& spot) {
   reader.Keys(spot, handlers);
 }
 
+void ReadSecretVariable(Reader& reader, const Spot& spot, Mount& mount) {
+  ReadStoredWord(reader, spot, IsSecretVariable,
+                 "must be the name of a variable, such as DB_PASSWORD, that does not begin with HOMEOSTAT_",
+                 mount.variable);
+}
+
 void ReadStoredMount(Reader& reader, const Spot& spot, Mount& mount) {
   const auto is_file = [](const std::string& text) {
     return IsLine(text, 255) && !text.contains('/') && text != "..";
@@ -66,6 +73,7 @@ void ReadStoredMount(Reader& reader, const Spot& spot, Mount& mount) {
       {"owner",
        [&](const Spot& at) { ReadStoredWord(reader, at, is_owner, "must be UID:GID", mount.owner); }},
       {"mode", [&](const Spot& at) { ReadStoredMode(reader, at, mount.mode); }},
+      {"variable", [&](const Spot& at) { ReadSecretVariable(reader, at, mount); }},
       {"from_image",
        [&](const Spot& at) { mount.source = reader.Bool(at).value_or(false) ? kImageScratch : ""; }},
   };

@@ -16,4 +16,7 @@ void ReadStoredMount(Reader& reader, const Spot& spot, Mount& mount);
 // The kind of an entry of the type x-stored, or what does not go with its `type`. False: there is a problem.
 bool FinishStoredMount(Reader& reader, const Spot& spot, const std::string& type, Mount& mount);
 
+// `x-variable` of a secret, which x-stored has too.
+void ReadSecretVariable(Reader& reader, const Spot& spot, Mount& mount);
+
 }  // namespace hs::compose

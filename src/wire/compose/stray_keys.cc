@@ -95,8 +95,10 @@ class StrayKeyFinder {
     for (const OwnKeys& row : OwnKeyTable()) {
       if (row.place != place || place.empty()) continue;  // x-service at the top is not x-survive
       for (const std::string_view key : Split(row.keys, ' ')) {
-        if (!IsMisspellingOf(written, key) && written.substr(2) != key) continue;
-        if (!Refuses(row.misspelling)) return Report(spot, "has no effect: " + Suggestion(key));
+        const bool is_misspelled = IsMisspellingOf(written, key) || written.substr(2) == key;
+        if (!is_misspelled && !ResemblesOwnKey(written, key)) continue;
+        if (!is_misspelled || !Refuses(row.misspelling))
+          return Report(spot, "has no effect: " + Suggestion(key));
         return reader_.Problem(spot.mark, spot.path, "is not supported: " + Suggestion(key));
       }
     }

@@ -215,8 +215,9 @@ void AddLogsVerb(CLI::App& app, CliContext& context) {
                    "only after this time, in UTC: 15m, 14:02, or 2026-11-22T08:00:00");
   logs->add_option("--grep", flags->grep, "only lines that contain this text (case-sensitive)");
   logs->add_flag("-t,--timestamps", flags->timestamps, "show the time of each line, in UTC");
-  logs->add_flag("--requests", flags->requests,
-                 "show the HTTP requests that failed or took over 1 s, instead of output");
+  logs->add_flag(
+      "--requests", flags->requests,
+      "show the HTTP requests that failed, took over 1 s or are in an access log, instead of output");
   logs->callback([&context, flags] { PrintLogs(context, *flags); });
 }
 

@@ -63,6 +63,7 @@ void AddAgainVerbs(CLI::App& app, CliContext& context) {
   });
   AddStopVerbs(app, context);
   AddHoldVerb(app, context);
+  AddMaintenanceVerb(app, context);
   AddHistoryVerb(app, context);
 }
 

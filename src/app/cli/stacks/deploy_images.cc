@@ -89,6 +89,7 @@ std::vector<Member> FetchBoxes(CliContext& context) {
     if (Word(node, "state") == ToString(MemberState::kLeft)) box.state = MemberState::kLeft;
     MemberMeta& meta = box.meta.Edit();
     meta.name = Word(node, "name");
+    meta.version = Word(node, "version");
     // A node of version 0.2 shows the architectures of others among their labels.
     for (const auto& [key, value] : node.at("labels").as_object())
       meta.labels[std::string(key.data(), key.size())] = TextOf(value);

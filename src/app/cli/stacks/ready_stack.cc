@@ -18,6 +18,7 @@
 #include "app/cli/words.h"
 #include "base/encoding.h"
 #include "core/model/format.h"
+#include "core/model/route_rules.h"
 #include "runtime/certificates/lego.h"
 #include "runtime/crypto/self_signed_secrets.h"
 #include "runtime/crypto/site_certificate.h"
@@ -87,6 +88,33 @@ void DropAddressesForOlderNode(const std::string& version, StackSpec& stack) {
   }
 }
 
+// Versions before 0.6 deployed files with these labels, and did not read them.
+void DropLabelsForOlderBoxes(CliContext& context, const std::string& version, ComposeFile& compose) {
+  const auto is_old = [](const Member& box) {
+    return box.state != MemberState::kLeft && FormatOfVersion(box.meta->version) <= kFormatFifth;
+  };
+  for (ServiceSpec& spec : compose.stack.services) {
+    if (std::ranges::count(compose.routed_by_labels, spec.name) == 0) continue;
+    ServiceSpec older = spec;
+    older.compress = false;
+    for (RouteRule& rule : older.route_rules) {
+      if (!rule.deny.empty()) rule = ClosedRoute(rule.route);
+      rule.port = 0;
+      rule.access_log = false;
+    }
+    std::erase_if(older.route_rules,
+                  [](const RouteRule& rule) { return rule == RouteRule{.route = rule.route}; });
+    if (older == spec) continue;
+    if (FormatOfVersion(version) > kFormatFifth && std::ranges::none_of(FetchBoxes(context), is_old)) return;
+    PrintError(
+        fmt::format("homeostat: the Traefik labels of {} for compression, access logs and further ports have "
+                    "no effect, and "
+                    "a route with !ClientIP is closed: they need homeostat 0.6.0 on every box\n",
+                    spec.name));
+    spec = std::move(older);
+  }
+}
+
 // With a leading `&`. The services beyond the limit are left out, since a request's header is limited.
 std::string EntrypointsQuery(const ComposeFile& compose) {
   constexpr std::size_t kListBytesMax = 6000;
@@ -133,6 +161,7 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
                    version);
   if (!only.empty()) KeepOnly(only, volumes.Present(compose.stack.name), compose);
   DropAddressesForOlderNode(version, compose.stack);
+  DropLabelsForOlderBoxes(context, version, compose);
   // Read before the build, during which the person may commit or edit.
   const std::string commit = uploads ? CommitQuery(project.directory) : "";
   CheckVersion(version, compose.stack);

@@ -57,6 +57,7 @@ constexpr ScopeRow kScopeRows[] = {
     {.verb = "stop", .words = ScopeWords::kServices, .changes = true, .whole_stack = true},
     {.verb = "start", .words = ScopeWords::kServices, .changes = true, .whole_stack = true},
     {.verb = "hold", .words = ScopeWords::kServices, .changes = true, .whole_stack = true},
+    {.verb = "maintenance", .words = ScopeWords::kServices, .changes = true},
     {.verb = "scale", .words = ScopeWords::kServices, .changes = true},
     {.verb = "exec", .words = ScopeWords::kServices, .changes = true},
     {.verb = "port-forward", .words = ScopeWords::kServices, .changes = true},

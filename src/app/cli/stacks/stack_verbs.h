@@ -15,6 +15,7 @@ namespace hs {
 void AddStopVerbs(CLI::App& app, CliContext& context);  // stop start
 void AddHistoryVerb(CLI::App& app, CliContext& context);
 void AddHoldVerb(CLI::App& app, CliContext& context);
+void AddMaintenanceVerb(CLI::App& app, CliContext& context);
 // Throws CliError if the asked node is older than 0.5.0. `command` is what the person typed.
 void RequireNodeWithHolds(CliContext& context, const std::string& command);
 

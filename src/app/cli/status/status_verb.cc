@@ -176,7 +176,8 @@ void ShowStatus(CliContext& context, bool check, bool strict) {
   out += steady ? fmt::format("steady    yes, for {:.0f} s\n", status.at("steady_s").to_number<double>())
                 : std::string("steady    no\n");
   out += AsleepLine(status);
-  for (const auto& [key, word] : {std::pair("holds", "hold"), std::pair("silences", "silence")}) {
+  for (const auto& [key, word] :
+       {std::pair("holds", "hold"), std::pair("silences", "silence"), std::pair("maintenance", "closed")}) {
     const auto* rows = status.as_object().if_contains(key);
     if (rows == nullptr) continue;
     for (const auto& row : rows->as_array()) out += fmt::format("{:<8}  {}\n", word, Word(row, "says"));

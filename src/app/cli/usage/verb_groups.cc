@@ -18,7 +18,7 @@ struct VerbGroup {
 
 constexpr VerbGroup kVerbGroups[] = {
     {"Every day", "deploy status ls ps logs exec why"},
-    {"Change what runs", "plan restart scale stop start rollback hold history rm"},
+    {"Change what runs", "plan restart scale stop start rollback hold maintenance history rm"},
     {"Look closer", "top dashboard incidents events inspect report"},
     {"Run commands and jobs", "run cp port-forward jobs"},
     {"Data, secrets and images", "volume backup recover secret data image registry"},

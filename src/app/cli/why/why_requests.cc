@@ -30,11 +30,13 @@ struct PathTally {
   std::vector<std::string> notes;
   std::uint64_t requests = 0;
   std::uint64_t left_out = 0;
+  bool has_access_log = false;  // The tally is void: it must be made of the failed requests alone.
 
   // False: the line is later than `until_ms`.
   bool Add(const json::value& line, std::optional<WallMs> until_ms) {
     const WallMs at_ms = ParseInteger<WallMs>(Word(line, "at_ms")).value_or(0);
-    if (until_ms && at_ms > *until_ms) return false;
+    has_access_log = has_access_log || IsUneventfulRequest(Word(line, "line"));
+    if (has_access_log || (until_ms && at_ms > *until_ms)) return false;
     if (const auto count = ParseInteger<std::uint64_t>(Word(line, "left_out"))) {
       left_out += *count;
     } else if (const auto request = ParseLoggedRequest(Word(line, "line"))) {
@@ -50,12 +52,13 @@ struct PathTally {
 };
 
 void TallyPaths(CliContext& context, const std::string& service, std::optional<WallMs> at_ms,
-                PathTally& tally) {
+                PathTally& tally, bool only_failed = false) {
   const WallMs since_ms = std::max<WallMs>(0, at_ms ? *at_ms - ToMs(1h) : WallNow() - ToMs(24h));
   const auto until_ms = at_ms ? std::optional(*at_ms + ToMs(1min)) : std::nullopt;
   HttpCall call;
   call.target = fmt::format("/v1/logs/{}?requests=1&notes=1&since_ms={}&n={}", PercentEncoded(service),
                             since_ms, at_ms ? "all" : std::to_string(kRequestsInWhyMax));
+  if (only_failed) call.target += "&failed=1";  // Released versions have neither this nor access logs.
   std::string rest;
   const HttpReply reply = context.Converse(call, [&](std::string_view bytes) {
     rest += bytes;
@@ -67,6 +70,7 @@ void TallyPaths(CliContext& context, const std::string& service, std::optional<W
     return true;
   });
   if (reply.status != 200 && reply.status != 403) throw CliError(ErrorText(reply));
+  if (tally.has_access_log && !only_failed) return TallyPaths(context, service, at_ms, tally = {}, true);
   if (!at_ms && tally.requests == kRequestsInWhyMax)
     tally.notes.push_back(fmt::format("only the last {} requests are counted", kRequestsInWhyMax));
   if (tally.left_out > 0) tally.notes.push_back(RequestsLeftOutNote(tally.left_out));

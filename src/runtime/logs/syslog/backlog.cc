@@ -32,9 +32,14 @@ WallMs HeadMsOf(const StoredLog& file) { return LogStampOf(file.head).value_or(0
 
 std::string SyslogLossText(const SyslogOrigin& origin, WallMs until_ms) {
   return fmt::format(
-      "output of {} up to {} was deleted to limit the size of the logs, before the receiver had confirmed "
+      "{} up to {} was deleted to limit the size of the logs, before the receiver had confirmed "
       "it, so it may be missing on the syslog server",
-      origin.replica, WhenText(until_ms));
+      origin.replica.empty() ? "the access log of " + origin.service : "output of " + origin.replica,
+      WhenText(until_ms));
+}
+
+std::string ReplicaInSyslog(const std::string& service, ReplicaId id) {
+  return id == IdOfRequestLog(service, true) ? "" : ReplicaName(service, id);
 }
 
 }  // namespace
@@ -64,7 +69,7 @@ void SyslogBacklog::Load() {
     if (!whole) break;
     const std::string service(TakeUpTo(row, ' '));
     Source& source = sources_[id];
-    source.origin = {box_, std::string(row), service, ReplicaName(service, id)};
+    source.origin = {box_, std::string(row), service, ReplicaInSyslog(service, id)};
     source.read = source.confirmed = source.settling = source.settled = at;
   }
   if (!whole) trouble_ = path + " is damaged, so some lines are forwarded again";
@@ -94,7 +99,7 @@ void SyslogBacklog::AddSource(ReplicaId id, const std::string& service) {
   if (origin.service.empty()) {
     const auto spec = DecodeServiceSpec(ReplicaDir(data_dir_, id).ReadSpec().value_or(""));
     const std::string& name = service.empty() && spec ? spec->name : service;
-    origin = {box_, "", name, ReplicaName(name, id)};
+    origin = {box_, "", name, ReplicaInSyslog(name, id)};
     unsaved_ = unsaved_ || !name.empty();
   }
   if (origin.stack.empty()) origin.stack = stack_of_(origin.service);
@@ -110,8 +115,21 @@ void SyslogBacklog::FindReplicas() {
   } else {
     trouble_ = found.error().message;
   }
+  const auto requests = LogDirectoriesIn(data_dir_ / kRequestsFolder);
+  if (!requests) trouble_ = requests.error().message;
+  for (const LogDirectory& directory : requests.value_or(std::vector<LogDirectory>())) {
+    if (directory.id != IdOfRequestLog(directory.service, true)) continue;
+    present_.insert(directory.id);
+    AddSource(directory.id, directory.service);
+  }
   ListEnded();
   Save();
+}
+
+std::filesystem::path SyslogBacklog::DirectoryOf(ReplicaId id) const {
+  const SyslogOrigin& origin = sources_.at(id).origin;
+  return origin.replica.empty() ? RequestLogDirectory(data_dir_, origin.service, true)
+                                : ReplicaDir(data_dir_, id).path();
 }
 
 void SyslogBacklog::ListEnded() {
@@ -139,7 +157,7 @@ void SyslogBacklog::ListEnded() {
 std::string SyslogBacklog::Fingerprint(ReplicaId id) const {
   struct stat info {};
   const bool present = present_.contains(id);
-  if (present) ::stat((ReplicaDir(data_dir_, id).path() / kRotatedLogs[0]).c_str(), &info);
+  if (present) ::stat((DirectoryOf(id) / kRotatedLogs[0]).c_str(), &info);
   return fmt::format("{} {} {} {} {}", present, ended_.contains(id) ? ended_.at(id).back().native() : "",
                      info.st_ino, info.st_size, info.st_mtim.tv_nsec);
 }
@@ -153,7 +171,7 @@ std::string SyslogBacklog::Read() {
     const std::string fingerprint = Fingerprint(id);
     if (fingerprint == source.drained_at) continue;
     // Asked before its files are listed, since it may be moving them to DATA/ended.
-    const bool gone = !present_.contains(id) && !ModifiedMs(ReplicaDir(data_dir_, id).path());
+    const bool gone = !present_.contains(id) && !ModifiedMs(DirectoryOf(id));
     const Result<bool> drained = ReadSource(id, source, out);
     if (!drained) trouble_ = drained.error().message;
     source.drained_at = drained.value_or(false) ? fingerprint : "";
@@ -169,7 +187,7 @@ Result<ReplicaLogs> SyslogBacklog::ListFiles(ReplicaId id, Source& source) {
     AddStoredLogs(directory, logs.files, trouble);
     logs.dropped_ms = std::max(logs.dropped_ms, ModifiedMs(directory / kDroppedMark).value_or(0));
   };
-  const std::filesystem::path own = ReplicaDir(data_dir_, id).path();
+  const std::filesystem::path own = DirectoryOf(id);
   const bool present = ModifiedMs(own).has_value();
   add(own);
   ListEnded();
@@ -177,7 +195,7 @@ Result<ReplicaLogs> SyslogBacklog::ListFiles(ReplicaId id, Source& source) {
   source.ended = ended_.contains(id) ? ended_.at(id) : Paths();
   std::ranges::for_each(std::views::reverse(source.ended), add);
   if (!trouble.empty()) return Fail(Reaction::kRetryLater, trouble);
-  if (!present && source.ended.empty())
+  if (!present && source.ended.empty() && !source.origin.replica.empty())
     logs.dropped_ms = ModifiedMs(DroppedMarkOf(data_dir_, source.origin.service)).value_or(0);
   std::ranges::reverse(logs.files);
   return logs;

@@ -62,6 +62,8 @@ class SyslogBacklog {
   void Load();
   void Save();
   void ListEnded();
+  // Where a running replica or an access log has its files.
+  std::filesystem::path DirectoryOf(ReplicaId id) const;
   void AddSource(ReplicaId id, const std::string& service);
   std::string Fingerprint(ReplicaId id) const;
   Result<ReplicaLogs> ListFiles(ReplicaId id, Source& source);
@@ -76,7 +78,7 @@ class SyslogBacklog {
   WallMs began_ms_;  // when this box first had a receiver
   std::map<ReplicaId, Source> sources_;
   ReplicaId last_turn_;
-  std::set<ReplicaId> present_;       // in DATA/replicas
+  std::set<ReplicaId> present_;       // in DATA/replicas and DATA/requests
   std::map<ReplicaId, Paths> ended_;  // directories that are not forwarded, oldest first
   WallMs ended_modified_ms_ = -1;
   bool ended_listed_ = false;

@@ -56,7 +56,10 @@ void AppendSyslogLine(std::string& out, const SyslogOrigin& origin, std::string_
   }
   // daemon.err and daemon.info, as with Docker's syslog driver.
   AppendSyslogMessages(out, origin, is_stderr ? "<27>1" : "<30>1", line.substr(0, kLogStampSize),
-                       is_stderr ? "stderr" : "stdout", text, partial);
+                       origin.replica.empty() ? "access"
+                       : is_stderr            ? "stderr"
+                                              : "stdout",
+                       text, partial);
 }
 
 void AppendSyslogLoss(std::string& out, const SyslogOrigin& origin, std::string_view text) {

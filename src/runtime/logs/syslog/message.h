@@ -10,7 +10,7 @@ struct SyslogOrigin {
   std::string box;
   std::string stack;  // empty: unknown
   std::string service;
-  std::string replica;
+  std::string replica;  // empty: the lines are those of the service's access log
 };
 
 // `line` is a line of a log file (runtime/process/log_reader.h), without its newline. A long text becomes several messages.
