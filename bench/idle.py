@@ -50,13 +50,13 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=60, help="of each run")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
-    alone()
+    alone()  # type: ignore[no-untyped-call]
     os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
     os.environ["TEST_REGISTRY"] = REGISTRY
     with Registry(REGISTRY) as registry, tempfile.TemporaryDirectory(prefix="hs-released-") as folder:
         registry.push("busybox")
         ours, theirs = (percent_of_a_core(program, options.seconds) for program in (binary_path(), V0_5.program(folder)))
-    Table(options.json).row(
+    Table(options.json).row(  # type: ignore[no-untyped-call]
         f"an idle box, above {V0_5.commit}", round(ours - theirs, 2), "% of a core", "0.3",
         ours=round(ours, 2), released=round(theirs, 2))
 
