@@ -79,15 +79,16 @@ Agent::~Agent() {
 
 Result<void> Agent::OpenSockets() {
   const bool finds_address = options_.listen.ip.IsUnspecified() && !options_.advertise;
-  if (finds_address) AwaitNetwork(directory_);
+  const std::optional<IpAddress> awaited = finds_address ? AwaitNetwork(directory_) : std::nullopt;
   // A socket on 0.0.0.0 does not answer at an IPv6 address. One on :: answers at both.
   if (options_.listen.ip.IsUnspecified() &&
-      !options_.advertise.value_or(StartEndpointFor(directory_, {})).ip.IsV4())
+      !awaited.value_or(options_.advertise.value_or(StartEndpointFor(directory_, {})).ip).IsV4())
     options_.listen.ip = {};
   auto sockets = Listen(options_.listen);
   if (!sockets) return std::unexpected(sockets.error());
   sockets_ = *sockets;
   advertised_ = options_.advertise ? *options_.advertise : StartEndpointFor(directory_, sockets_.endpoint);
+  if (awaited) advertised_.ip = *awaited;
   if (finds_address) RememberAddress(directory_, advertised_.ip);
   door_endpoint_ = options_.door ? *options_.door : Endpoint{sockets_.endpoint.ip, kDefaultDoorPort};
   if (IsBarred(options_.labels, Role::kDoor)) door_endpoint_ = {};

@@ -29,25 +29,28 @@ bool IsInSameNetwork(const IpAddress& one, const IpAddress& other) {
 
 }  // namespace
 
-void AwaitNetwork(const DataDir& directory) {
+std::optional<IpAddress> AwaitNetwork(const DataDir& directory) {
   const Result<IpAddress> last = LastAddress(directory);
-  if (!last) return;
+  if (!last || HasAddress(*last)) return std::nullopt;
   for (Duration waited{}; !IsInSameNetwork(StartEndpointFor(directory, {}).ip, *last);
        waited += kNetworkPoll) {
-    if (waited >= kNetworkPatience) return Log("this box still lacks that network, and starts without it");
+    if (HasAddress(*last)) return *last;
+    if (waited >= kNetworkPatience) {
+      Log("this box still lacks that network, and starts without it");
+      break;
+    }
     if (waited == Duration{}) Log("waiting for the network: this box had the address {}", last->ToString());
     std::this_thread::sleep_for(kNetworkPoll);
   }
+  return std::nullopt;
 }
 
 Endpoint StartEndpointFor(const DataDir& directory, const Endpoint& listen) {
   const Endpoint found = OwnEndpointFor(listen);
   const Result<IpAddress> last = LastAddress(directory);
   if (!listen.ip.IsUnspecified() || !last) return found;
-  if (HasAddress(*last)) return {*last, listen.port};
-  return IsSelfAssigned(found.ip) && !IsSelfAssigned(*last)
-             ? Endpoint{IpAddress::V4(127, 0, 0, 1), listen.port}
-             : found;
+  if (!found.ip.IsLoopback() && (!IsSelfAssigned(found.ip) || IsSelfAssigned(*last))) return found;
+  return {HasAddress(*last) ? *last : IpAddress::V4(127, 0, 0, 1), listen.port};
 }
 
 void RememberAddress(const DataDir& directory, const IpAddress& ip) {
