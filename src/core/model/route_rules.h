@@ -13,7 +13,7 @@ namespace hs {
 inline constexpr Duration kAnswerTimeout = 5min;  // the default timeout of a route
 // The largest value allowed for RouteRule::timeout and for RateLimit::period.
 inline constexpr Duration kRouteSpanMax = 24h;
-// In base64, such a page fits the smallest buffer that a door can have.
+// HAProxy sends a page from one buffer, and this size fits the smallest that a door can have.
 inline constexpr std::size_t kErrorPageBytesMax = 14 << 10;
 
 // Validates NAME:HASH as `htpasswd` and `openssl passwd` write them: bcrypt up to cost 12, apr1, SHA-1, and
