@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "api/find.h"
+#include "api/stacks/failed_rollouts.h"
 #include "api/stacks/outage.h"
-#include "api/stacks/progress.h"
 #include "core/alerting/alert_tracker.h"
 #include "core/conditions/conditions.h"
 

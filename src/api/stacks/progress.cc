@@ -3,16 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "api/conditions/cluster_health.h"
 #include "api/find.h"
 #include "api/json.h"
-#include "api/load/estimates.h"
 #include "api/mirror/copies_under_way.h"
 #include "api/stacks/maintenance_handlers.h"
 #include "api/stacks/revisions.h"
+#include "api/stacks/rollout_level.h"
 #include "api/stacks/route_mistakes.h"
 #include "api/stacks/sleep_warnings.h"
 #include "api/stacks/stack_history.h"
@@ -22,87 +21,23 @@
 #include "api/volumes/restore_progress.h"
 #include "api/why/why_parts.h"
 #include "core/door/door_errors.h"
-#include "core/health/evidence.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
-#include "core/intent/revision_record.h"
 #include "core/model/migration.h"
 #include "core/model/mounts.h"
 #include "core/model/sleep.h"
 #include "core/model/way_back.h"
 
 namespace hs {
+
 namespace {
 
-constexpr std::uint32_t kRestartsFailed = 3;   // as of a replica that ends a rollout
 constexpr std::size_t kEventsLookedAt = 1000;  // of all replicas of a stack, since it was deployed
-constexpr WallMs kUsualStartMs = 5'000;        // a health check that fails within it is no news
-// A replica that has failed from its first start on was restarted at least every so often: twice the longest back-off.
-constexpr WallMs kRestartEveryMs = 120'000;
 constexpr WallMs kFallbackWithinMs = 3'000;
 constexpr WallMs kDataComparedWithinMs = 12'000;
-constexpr WallMs kFirstEndWithinMs = 600'000;
-
-struct Level {
-  std::uint32_t healthy = 0;   // of the wanted version
-  std::uint32_t starting = 0;  // of the wanted version, not yet healthy
-  std::uint32_t older = 0;     // of any other version
-  std::uint32_t lasting = 0;   // of these, not ended
-  std::uint32_t crashed = 0;   // of those that start: ended again since the deploy, and often before
-  std::uint32_t ended = 0;     // of those that start: failed, and not started again
-  std::uint32_t failed = 0;    // of those that start: ended since the deploy, and waiting for the next start
-  std::uint32_t serving = 0;   // of those of any other version
-  std::string trouble;
-  bool usual = false;  // `trouble` is what every start looks like
-};
-
-Level LevelOf(const NodeView& view, const DesiredService& service, const Stamp& stamp) {
-  Level level;
-  const Shortage* shortage = ShortageOf(view, service);
-  const bool is_short = shortage != nullptr && shortage->of != ShortOf::kVersion;
-  for (const auto& row : ReplicasOf(view, service.spec.name)) {
-    // The last report of a box without an agent counts only while a port of the replica confirms it.
-    const bool is_unconfirmed = row.member->state == MemberState::kAgentDown &&
-                                (is_short || !HasPortToAsk(*row.status, &service.spec, *row.member->meta));
-    if (row.unreachable || is_unconfirmed) continue;
-    // What is left of the last run of a schedule, or of a version that is done, stands in nobody's way.
-    if (service.done && row.status->state == ReplicaState::kDone) continue;
-    if (row.status->spec != service.hash) {
-      ++level.older;
-      level.serving += IsServing(*row.status);
-      level.lasting += row.status->state != ReplicaState::kDone;
-    } else if (row.status->state == ReplicaState::kDraining || row.status->state == ReplicaState::kStopping) {
-      continue;
-    } else if (row.status->health == Health::kHealthy) {
-      ++level.healthy;
-    } else {
-      ++level.starting;
-      level.ended += row.status->state == ReplicaState::kDone;
-      level.failed += row.status->state == ReplicaState::kBackoff && row.status->since_ms >= stamp.wall_ms;
-      level.crashed += row.status->state == ReplicaState::kDone;  // its restart policy lets it be
-      level.crashed += row.status->state == ReplicaState::kBackoff &&
-                       row.status->restarts >= kRestartsFailed && row.status->since_ms >= stamp.wall_ms;
-      if (level.trouble.empty() && !row.status->last_error.empty()) {
-        const bool lives = row.status->state == ReplicaState::kStarting;
-        level.usual = lives && row.status->restarts == 0 && row.status->health != Health::kUnhealthy &&
-                      view.wall_ms - row.status->since_ms < kUsualStartMs;
-        const bool checked = service.spec.health.kind != HealthKind::kNone;
-        const char* const waits = checked ? "running, waiting for its health check: " : "running, but ";
-        level.trouble = (lives ? waits : "") + row.status->last_error;
-        if (row.status->health == Health::kUnhealthy && MayServeNothing(view, *row.status))
-          level.trouble += "; if it listens on no port, write healthcheck: {disable: true}";
-      }
-    }
-  }
-  if (!service.failed_run.empty() && level.healthy + level.starting == 0) {  // its box is gone
-    level.ended = 1;
-    level.trouble = service.failed_run;
-  }
-  return level;
-}
 
 // A run by a schedule that began before the revision is not cut short: the new version runs from the next time on.
-bool RunGoesOn(const NodeView& view, const DesiredService& service, const Level& level,
+bool RunGoesOn(const NodeView& view, const DesiredService& service, const RolloutLevel& level,
                const Stamp& revision) {
   if (!service.spec.cron || level.lasting == 0 || level.healthy + level.starting > 0) return false;
   const auto run = std::ranges::find(view.documents, RunKey(service.spec.name), &Document::key);
@@ -110,23 +45,10 @@ bool RunGoesOn(const NodeView& view, const DesiredService& service, const Level&
          run->stamp.wall_ms < revision.wall_ms;  // a restart writes both at once
 }
 
-// The first service that waits for this one to complete, and cannot do without it; null: none does.
-const DesiredService* WaitsForTheEndOf(const NodeView& view, const DesiredService& service) {
-  if (service.spec.cron) return nullptr;
-  const auto waits = [&](const Dependency& dependency) {
-    return dependency.service == service.spec.name && !dependency.optional &&
-           dependency.condition == DependencyCondition::kCompleted;
-  };
-  const auto found = std::ranges::find_if(view.services, [&](const DesiredService& other) {
-    return std::ranges::any_of(other.spec.depends_on, waits);
-  });
-  return found == view.services.end() ? nullptr : &*found;
-}
-
 // Of a service whose end another one waits for. One failure is the answer where nothing that it needs has started with it.
 // Otherwise it may only have come too early, and has its further attempts.
 bool HasFailedToEnd(const NodeView& view, const DesiredService& service, const DesiredService& waiting,
-                    const Level& level, const Stamp& stamp) {
+                    const RolloutLevel& level, const Stamp& stamp) {
   if (level.ended > 0) return true;
   if (service.spec.restart.max_attempts != 0) return false;
   if (HasUnstatedRestart(service.spec)) return level.crashed > 0;  // its box decides when it rests
@@ -138,8 +60,8 @@ bool HasFailedToEnd(const NodeView& view, const DesiredService& service, const D
   return (early ? level.crashed : level.failed) > 0;
 }
 
-std::string FailedEndWords(const DesiredService& service, const Level& level, const DesiredService& waiting,
-                           const Level& behind) {
+std::string FailedEndWords(const DesiredService& service, const RolloutLevel& level,
+                           const DesiredService& waiting, const RolloutLevel& behind) {
   const char* const old = behind.lasting > 0 ? "; the old version keeps running" : "";
   if (service.spec.restart.when == RestartWhen::kAlways) {
     return fmt::format(
@@ -155,139 +77,12 @@ std::string FailedEndWords(const DesiredService& service, const Level& level, co
 }
 
 // No replica of its new version has started, and it depends on one of `unfinished`.
-bool WaitsForOthers(const DesiredService& service, const Level& level,
+bool WaitsForOthers(const DesiredService& service, const RolloutLevel& level,
                     const std::set<std::string>& unfinished) {
   const auto is_unfinished = [&](const Dependency& on) { return unfinished.contains(on.service); };
   return level.healthy + level.starting == 0 &&
          (std::ranges::any_of(service.spec.depends_on, is_unfinished) ||
           unfinished.contains(NetworkOwnerOf(service.spec)));
-}
-
-// It has no replicas while one of its volumes is copied or restored, so nothing is known of its version yet.
-bool WaitsForVolume(const NodeView& view, const DesiredService& service) {
-  return service.held && !service.done && !IsStopped(view, service);
-}
-
-// A deploy does not wait for replicas above the minimum for which there is no memory.
-std::uint32_t ReplicasAwaited(const NodeView& view, const DesiredService& service) {
-  if (service.fixed || MemoryMissingFor(view, service) == 0) return service.replicas;
-  std::uint32_t fitting = service.replicas;
-  for (const Shortage& shortage : view.steady.shortages) {
-    if (shortage.service == service.spec.name && shortage.of != ShortOf::kVersion)
-      fitting -= std::min(fitting, shortage.missing);
-  }
-  return std::min(service.replicas, std::max({fitting, MinimumReplicasOf(service), 1U}));
-}
-
-bool IsFinished(const NodeView& view, const DesiredService& service, const Level& level) {
-  if (SleepsWhenIdle(service) && !service.tried_on) return false;
-  if (SleepsWhenIdle(service) && service.replicas == 0) return level.older == 0;
-  const bool runs_on = WaitsForTheEndOf(view, service) != nullptr && !service.done && service.replicas > 0;
-  const bool has_level =
-      service.fixed || service.replicas > 0;  // after a start the controller has to give it one
-  return has_level && level.healthy >= ReplicasAwaited(view, service) && level.older == 0 && !runs_on &&
-         !WaitsForVolume(view, service) && !PendingRestoreOf(view, service) &&
-         ComparisonOf(view, service.spec.name) == nullptr;
-}
-
-std::string CountsInWords(const DesiredService& service, const Level& level, bool waits) {
-  if (SleepsWhenIdle(service) && service.replicas == 0)
-    return service.tried_on ? "asleep; this version started successfully"
-                            : "scaled to zero; queued for a test start of this version";
-  if (service.replicas == 0)
-    return level.older + level.healthy + level.starting > 0 ? "stopping" : "has no replicas";
-  if (level.healthy >= service.replicas) {
-    return fmt::format("{}/{} healthy{}", level.healthy, service.replicas,
-                       level.older > 0 ? "; the old version is stopping" : "");
-  }
-  std::string words = waits ? "waits for the services that it depends on" : "starting";
-  if (level.older > 0) {
-    if (level.healthy > 0) words = fmt::format("{}/{} ready", level.healthy, service.replicas);
-    return "new version " + words + (level.serving > 0 ? "; the old one still serves" : "");
-  }
-  if (level.healthy == 0) return words;
-  return fmt::format("{}/{} healthy{}", level.healthy, service.replicas,
-                     level.starting > 0 ? fmt::format(", {} starting", level.starting) : "");
-}
-
-std::string LineOf(const NodeView& view, const DesiredService& service, const Level& level, bool waits) {
-  if (service.done) return service.spec.name + (service.spec.cron ? "  runs on its cron schedule" : "  done");
-  if (WaitsForVolume(view, service))
-    return service.spec.name + "  waits while its volume is copied or restored";
-  if (level.healthy > 0 && level.starting == 0 && WaitsForTheEndOf(view, service) != nullptr)
-    return service.spec.name + "  running; dependent services wait for it to finish";
-  std::string line = service.spec.name + "  " + CountsInWords(service, level, waits);
-  if (!level.trouble.empty() && !level.usual && level.healthy < service.replicas)
-    line += fmt::format(" ({})", level.trouble);
-  if (ComparisonOf(view, service.spec.name) != nullptr)
-    line += "; its responses are being compared with the old version's";
-  return line;
-}
-
-// Of the wanted version, the one that was restarted most. Null: none has run and is unwell.
-const ReplicaStatus* WorstOfVersion(const NodeView& view, const DesiredService& service) {
-  const ReplicaStatus* worst = nullptr;
-  for (const ReplicaRow& row : ReplicasOf(view, service.spec.name)) {
-    const ReplicaStatus& status = *row.status;
-    // A container is prepared again before each restart.
-    const bool has_run = status.state != ReplicaState::kPreparing || status.restarts > 0;
-    if (row.unreachable || status.spec != service.hash || !has_run) continue;
-    if (IsAiling(status) && (worst == nullptr || status.restarts > worst->restarts)) worst = &status;
-  }
-  return worst;
-}
-
-// After a fallback the replica that failed is gone, and the fallback names it.
-std::string AilingReplicaOf(const NodeView& view, const DesiredService& service) {
-  if (!service.fallback.empty()) return service.fallback_replica;
-  const ReplicaStatus* worst = WorstOfVersion(view, service);
-  return worst == nullptr ? "" : ReplicaName(service.spec.name, worst->id);
-}
-
-// Returns whether a replica was healthy for long enough to show that its version works, and failed since the deploy.
-// Its successor on another box may never have been healthy. A replica that a deploy stops does not fail.
-bool HasRunWell(const NodeView& view, const DesiredService& service) {
-  constexpr WallMs kRanWellMs = 10'000;          // Docker resets a container's restart delay after as long.
-  std::map<std::string_view, WallMs> failed_ms;  // by replica
-  for (const Event* event : EventsAbout(view, {service.spec.name}, view.events.size())) {
-    const auto failed = failed_ms.find(event->subject);
-    const bool ends =
-        event->reason.code == ReasonCode::kReplicaEnded || event->reason.code == ReasonCode::kRunFailed;
-    if (ends && event->at_ms >= service.revision.wall_ms) failed_ms[event->subject] = event->at_ms;
-    if (failed == failed_ms.end()) continue;
-    if (event->kind == "replica.unhealthy") failed->second = event->at_ms;
-    if (event->kind != "replica.running") continue;
-    if (failed->second - event->at_ms >= kRanWellMs) return true;
-    failed_ms.erase(failed);
-  }
-  return false;
-}
-
-// Empty: it has not failed. A version that ran well and breaks later is an outage, and no failed rollout.
-std::string WhyRolloutFailed(const NodeView& view, const DesiredService& service) {
-  if (!service.fallback.empty()) return service.fallback + "; it was rolled back to the previous version";
-  if (const auto watched = WorseVersion(view, service)) return watched->worse;
-  if (const Shortage* shortage = ShortageOf(view, service);
-      shortage != nullptr && shortage->of == ShortOf::kVersion)
-    return shortage->reason;
-  const ReplicaStatus* worst = service.spec.cron ? nullptr : WorstOfVersion(view, service);
-  if (worst == nullptr || worst->error_code == ReasonCode::kServiceWaits) return {};
-  const Level level = LevelOf(view, service, service.revision);
-  const bool awaited = WaitsForTheEndOf(view, service) != nullptr;
-  const bool gave_up = worst->state == ReplicaState::kDone || worst->restarts >= kRestartsFailed;
-  const bool from_the_start =
-      worst->since_ms - service.revision.wall_ms < kFirstEndWithinMs + kRestartEveryMs * worst->restarts;
-  if (level.healthy > 0 || !gave_up || !(awaited || from_the_start)) return {};
-  if (!awaited && HasRunWell(view, service)) return {};
-  return (awaited ? "it does not complete: " : "no replica becomes healthy: ") + worst->last_error;
-}
-
-// The newest word of a controller on this rollout, if it stopped one of the services after the deploy.
-const Event* Stopped(const NodeView& view, const std::vector<std::string>& subjects, const Stamp& stamp) {
-  for (const auto* event : EventsAbout(view, subjects, 50)) {
-    if (event->kind == "rollout.stopped" && event->at_ms >= stamp.wall_ms) return event;
-  }
-  return nullptr;
 }
 
 // A removal takes all revisions at once; where an older one is left, a newer one has only not come yet.
@@ -333,34 +128,10 @@ bool AwaitsFallback(const NodeView& view, const DesiredService& service, const S
   if (worst != nullptr && worst->replaced && GoesBackIfDataUnchanged(service, view.services))
     return view.wall_ms - worst->since_ms < kDataComparedWithinMs;
   if (service.before == SpecHash{} || !service.fallback.empty() || !MayJudge(service)) return false;
-  if (const Event* stopped = Stopped(view, {service.spec.name}, stamp))
+  if (const Event* stopped = RolloutStopSince(view, {service.spec.name}, stamp))
     return view.wall_ms - stopped->at_ms < kFallbackWithinMs;
   return worst != nullptr && (worst->restarts >= kRestartsFailed || worst->state == ReplicaState::kDone) &&
          view.wall_ms - worst->since_ms < kFallbackWithinMs;
-}
-
-// Empty: a replica serves, the old version returns by itself, or the service is new.
-std::string DownAfterDeploy(const NodeView& view, const DesiredService& service, const Level& level) {
-  if (level.healthy + level.serving > 0 || level.trouble.empty() || level.usual ||
-      !service.fallback.empty() || service.spec.cron || WaitsForTheEndOf(view, service) != nullptr ||
-      PendingRestoreOf(view, service))
-    return {};
-  const std::string& name = service.spec.name;
-  if (service.overrule == Overrule::kRollback)
-    return fmt::format(
-        "{} is down: this version does not start. homeostat history {} lists the other revisions", name,
-        service.stack);
-  const Documents documents = DocumentMap(view);
-  const std::vector<Revision> revisions = RevisionsOf(documents)[service.stack];
-  std::vector<std::uint64_t> passed;
-  const Revision* to = RevisionToGoBackTo(documents, revisions, passed);
-  if (to == nullptr ||
-      std::ranges::count(to->spec().services, StoredNameOf(service.spec), &ServiceSpec::name) == 0)
-    return {};
-  const auto place = WrittenPlace(service.spec);
-  return fmt::format(
-      "{} is down: its new version does not start{}. To start the old version, run: homeostat rollback {}",
-      name, place ? ", and may have changed " + PlaceInWords(*place) : "", service.stack);
 }
 
 void AddDown(const std::string& words, Progress& progress) {
@@ -428,22 +199,6 @@ void LookAtAnswers(const NodeView& view, const DesiredService& service, const St
                                 name, watched->worse, service.stack);
 }
 
-std::string WhyNotRunning(const NodeView& view, const DesiredService& service) {
-  if (!service.fallback.empty()) return "was rolled back to the previous version";
-  if (service.done) return {};
-  if (WorseVersion(view, service)) return "had more errors or slower responses than the previous version";
-  if (service.replicas == 0) {  // only the events still tell how its rollout went
-    const bool failed = !IsAsleep(service) && Stopped(view, {service.spec.name}, service.revision) != nullptr;
-    return failed ? "did not become healthy" : "";
-  }
-  const Level level = LevelOf(view, service, service.revision);
-  const std::string trouble = level.trouble.empty() ? "" : ": " + level.trouble;
-  if (WaitsForTheEndOf(view, service) != nullptr) return "did not complete" + trouble;
-  const bool replaces = level.lasting > 0 && level.healthy < service.replicas;
-  if (replaces || (level.healthy == 0 && level.starting > 0)) return "did not become healthy" + trouble;
-  return {};
-}
-
 }  // namespace
 
 bool IsAmong(const ServiceSpec& spec, const std::set<std::string>& only) {
@@ -488,7 +243,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   std::string short_reason, stopped_reason, crash_reason, back_reason, end_reason;
   std::set<std::string> unfinished;
   for (const auto& service : view.services) {
-    if (service.stack == stack && !IsFinished(view, service, LevelOf(view, service, stamp)))
+    if (service.stack == stack && !IsRolledOut(view, service, RolloutLevelOf(view, service, stamp)))
       unfinished.insert(service.spec.name);
   }
   for (const auto& service : view.services) {
@@ -502,7 +257,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
                                  back_reason.empty() ? "" : "; ", service.spec.name, service.fallback);
     }
     LookAtAnswers(view, service, stamp, repeated, progress);
-    const Level level = LevelOf(view, service, stamp);
+    const RolloutLevel level = RolloutLevelOf(view, service, stamp);
     const bool goes_on = RunGoesOn(view, service, level, document->stamp);
     const bool done = goes_on || !unfinished.contains(service.spec.name);
     const bool waits = !done && WaitsForOthers(service, level, unfinished);
@@ -510,7 +265,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
       progress.ailing.push_back(std::move(replica));
     progress.lines.push_back(goes_on ? service.spec.name +
                                            "  runs on its cron schedule; the current run continues"
-                                     : LineOf(view, service, level, waits));
+                                     : ProgressLineOf(view, service, level, waits));
     if (!done) AddDown(DownAfterDeploy(view, service, level), progress);
     if (fell_back || (!done && level.healthy == 0 && !level.trouble.empty() && !level.usual))
       AddDown(PostgresUpgradeAdvice(view, service), progress);
@@ -519,7 +274,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     const DesiredService* waiting = done || service.done ? nullptr : WaitsForTheEndOf(view, service);
     if (waiting != nullptr) progress.awaited += (progress.awaited.empty() ? "" : ", ") + service.spec.name;
     if (waiting != nullptr && end_reason.empty() && HasFailedToEnd(view, service, *waiting, level, stamp))
-      end_reason = FailedEndWords(service, level, *waiting, LevelOf(view, *waiting, stamp));
+      end_reason = FailedEndWords(service, level, *waiting, RolloutLevelOf(view, *waiting, stamp));
     if (!done && !waits) {
       // The controller ends a rollout over an older version; without one it has nothing to go back to.
       // A replica that gets another box counts beside the one that ends there.
@@ -551,7 +306,8 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
         progress.lines.back() += fmt::format(", {} short: {}", shortage->missing, shortage->reason);
     }
   }
-  if (const Event* stopped = Stopped(view, subjects, stamp); stopped != nullptr && !all_done && !undecided) {
+  if (const Event* stopped = RolloutStopSince(view, subjects, stamp);
+      stopped != nullptr && !all_done && !undecided) {
     progress.failed = true;
     progress.reason = stopped->cause;
     // Events and reports travel separately, so the reports here may not show the replica that failed.
@@ -600,61 +356,6 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   progress.unchanged = progress.done && repeated && HaveDoorsHadTime(view, stack, *document);
   if (reachable) LookAtDoors(view, stack, progress);
   return progress;
-}
-
-std::vector<FailedRollout> FailedRollouts(const NodeView& view) {
-  std::set<std::string> suspects;  // so that a cluster that is well costs one pass
-  for (const ReplicaRow& row : ReplicasOf(view)) {
-    if (IsAiling(*row.status) && (row.status->restarts > 0 || row.status->state == ReplicaState::kDone))
-      suspects.insert(row.status->service);
-  }
-  for (const Shortage& shortage : view.steady.shortages) suspects.insert(shortage.service);
-  std::vector<FailedRollout> failed;
-  for (const DesiredService& service : view.services) {
-    const bool suspect = suspects.contains(service.spec.name) || WorseVersion(view, service);
-    if (service.fallback.empty() && (service.done || !suspect)) continue;
-    if (!IsOnCall(service) && !service.done) continue;
-    std::string cause = WhyRolloutFailed(view, service);
-    if (cause.empty()) continue;
-    const Level level = LevelOf(view, service, service.revision);
-    failed.push_back({&service, std::move(cause), AilingReplicaOf(view, service),
-                      (service.fallback.empty() ? level.serving : level.healthy) > 0 || IsAsleep(service),
-                      WorseVersion(view, service).has_value()});
-    FailedRollout& row = failed.back();
-    row.rollback_helps = service.fallback.empty() && service.overrule != Overrule::kRollback &&
-                         (row.serving || row.worse || !DownAfterDeploy(view, service, level).empty());
-  }
-  return failed;
-}
-
-bool IsRollingOut(const NodeView& view, std::string_view stack, const std::set<std::string>& only) {
-  return std::ranges::any_of(view.services, [&](const DesiredService& service) {
-    if (!IsAmong(service.spec, only)) return false;
-    if (service.stack != stack || service.done || service.spec.cron || service.replicas == 0) return false;
-    const Level level = LevelOf(view, service, service.revision);
-    return level.lasting > 0 || level.healthy == 0;
-  });
-}
-
-std::string WhyNotRolledOut(const NodeView& view, std::string_view stack) {
-  const Document* newest = FindStack(view, stack);
-  if (newest == nullptr) return {};
-  const std::set<std::string> meant = ServicesMeantBy(view, {std::string(stack), RevisionOf(*newest)});
-  for (const bool first : {true, false}) {
-    for (const DesiredService& service : view.services) {
-      if (service.stack != stack || service.spec.cron || IsAmong(service.spec, meant) != first) continue;
-      if (const std::string why = WhyNotRunning(view, service); !why.empty())
-        return FailureOfService(service.spec.name, why);
-    }
-  }
-  return {};
-}
-
-bool NeedsAnotherRun(const NodeView& view, const DesiredService& service) {
-  if (service.done || service.spec.cron) return false;
-  const Level level = LevelOf(view, service, {});
-  return level.healthy == 0 &&
-         (level.ended > 0 || (level.failed > 0 && WaitsForTheEndOf(view, service) != nullptr));
 }
 
 std::string ProgressJson(const Progress& progress) {

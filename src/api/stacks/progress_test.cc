@@ -4,6 +4,7 @@
 
 #include "api/call_test.h"
 #include "api/find.h"
+#include "api/stacks/failed_rollouts.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 

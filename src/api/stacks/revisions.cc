@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "api/find.h"
-#include "api/stacks/progress.h"
+#include "api/stacks/failed_rollouts.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/format_check.h"
 #include "core/intent/identities.h"

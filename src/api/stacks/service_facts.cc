@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "api/conditions/cluster_health.h"
-#include "api/stacks/progress.h"
+#include "api/stacks/failed_rollouts.h"
 #include "api/stacks/stack_file.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"

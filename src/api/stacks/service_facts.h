@@ -8,7 +8,7 @@
 
 #include "api/find.h"
 #include "api/json.h"
-#include "api/stacks/progress.h"
+#include "api/stacks/failed_rollouts.h"
 
 namespace hs {
 

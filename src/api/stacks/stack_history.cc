@@ -8,6 +8,7 @@
 #include "api/access/hidden.h"
 #include "api/find.h"
 #include "api/json.h"
+#include "api/stacks/failed_rollouts.h"
 #include "api/stacks/progress.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_file.h"

@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "api/call_test.h"
+#include "api/stacks/failed_rollouts.h"
 #include "api/stacks/hold_handlers.h"
-#include "api/stacks/progress.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_json.h"
 #include "api/view_fixture_test.h"
