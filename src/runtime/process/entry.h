@@ -1,4 +1,4 @@
-// What a ProcessHost knows of one replica. For process_host.cc alone: asio is slow to compile.
+// What a ProcessHost knows of one replica. For the files of that class alone: asio is slow to compile.
 #pragma once
 
 #include <unistd.h>
