@@ -50,4 +50,5 @@ class OnePath(test_failing.FailingCase):
                           "all doors report the path", every=1)
         (self.moods / "web").write_text("")
         self.cluster.wait(lambda: not reported(), 50 + PATIENCE, "the trouble ends", every=1)
-        self.assertEqual(self.cluster.cli("events").count("keep failing"), 3)
+        kinds = [line.split()[3] for line in self.cluster.cli("events").splitlines() if "keep failing" in line]
+        self.assertEqual(kinds, ["node.trouble"] * 3 + ["alert.raised"])
