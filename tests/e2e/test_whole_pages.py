@@ -65,4 +65,4 @@ class Rollouts(HashedSite):
                 self.assertEqual([curl(node, path).status for path in ("/", "/tile.png")], [200, 404])
                 if not late and self.serving() - old:
                     late.add(curl(node, "/slow.csv").status)
-            self.assertEqual((deploy.returncode, late), (0, {504}), deploy.stdout.read())
+            self.assertEqual((deploy.returncode, late), (0, {504}), deploy.stdout.read() + self.cluster.cli("events"))

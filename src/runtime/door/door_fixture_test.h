@@ -38,7 +38,7 @@ extern char** environ;
 namespace hs {
 
 // Answers "NAME xff=..." and sleeps first when the path has "slow". At /verify it lets in who has a cookie, and sends others to
-// log in, with a long page. At /auth these get 401.
+// log in, with a long page. At /auth these get 401. A path with "missing" gets 404.
 inline constexpr const char* kReplicaProgram = R"(
 import http.server, sys, time
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -60,7 +60,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.headers.get_all('X-Forwarded-For'), self.headers['X-Real-IP'], self.headers['Forwarded'],
                 self.path, self.headers['Remote-User'] or self.headers['Remote_User'], self.headers['Authorization'],
                 self.headers.get_all('Priority'), self.headers.get_all('X-Homeostat-Service'))).encode()
-        self.send_response(200)
+        self.send_response(404 if 'missing' in self.path else 200)
         self.send_header('Content-Length', str(len(body)))
         self.end_headers()
         self.wfile.write(body)

@@ -14,7 +14,7 @@ std::string RenderStickyChoice(const std::string& backend, const std::string& co
                                const DoorConfig& config) {
   return fmt::format(R"(  http-request set-var(txn.named) req.cook({1}),field({2},.)
   http-request set-var(txn.stuck) str({0}/),concat(,txn.named),map({3})
-  use-server %[var(txn.stuck)] if {{ var(txn.stuck) -m found }} !{{ var(txn.version) -m found }}
+  use-server %[var(txn.stuck)] if {{ var(txn.stuck) -m found }} !{{ var(txn.version) -m beg v }}
 )",
                      backend, cookie, part, EscapeWord(StickyPath(config)));
 }
@@ -48,7 +48,7 @@ std::string RenderStickyReplica(const DoorService& service, const DoorConfig& co
   return RenderStickyChoice("in_" + service.name, service.sticky, 2, config) +
          fmt::format(R"(  http-request set-var(txn.secure) str(yes) if {{ req.hdr(X-Forwarded-Proto) https }}
   acl stays srv_name,strcmp(txn.named) eq 0
-  acl stays var(txn.version) -m found
+  acl stays var(txn.version) -m beg v
   acl secure var(txn.secure) -m found
   http-response add-header Set-Cookie "{0}={1}.%s; Path=/; HttpOnly; SameSite=Lax" if !stays !secure
   http-response add-header Set-Cookie "{0}={1}.%s; Path=/; HttpOnly; SameSite=Lax; Secure" if !stays secure

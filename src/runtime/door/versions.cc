@@ -43,13 +43,19 @@ backend each_version
 {6}  balance first
   retries 1
   retry-on 404 425 503
+  http-response track-sc0 var(txn.file) table missing_files if {{ status 404 }}
   server older {2}
   server newer {3}
+
+backend missing_files
+  stick-table type binary len 8 size 10k expire 1m
 
 frontend versioned
 {4}  http-request set-var(txn.service) req.hdr(x-homeostat-service,1)
   http-request set-var(txn.rank) req.hdr(x-homeostat-service,2)
   http-request set-var(txn.both) str(b_),concat(,txn.service),map({5})
+  http-request set-var(txn.file) base,concat(/,txn.service),xxh64
+  http-request set-var(txn.version) str(none) if {{ so_name any }} {{ var(txn.file),in_table(missing_files) }}
   http-request set-var(txn.version) var(txn.both),field(1,/) if {{ so_name older }}
   http-request set-var(txn.version) var(txn.both),field(2,/) if {{ so_name newer }}
   http-request set-var-fmt(txn.rank) %[var(txn.rank)],%[var(txn.version)] if {{ var(txn.version) -m found }}

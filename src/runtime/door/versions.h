@@ -5,7 +5,9 @@
 //                                             -> newer -> b_SERVICE          after another
 //
 // HAProxy repeats a request unchanged, and cannot tell which version answered. So the first one may be asked twice. Only the
-// first 404 counts for its replica (answers.h), so a canary is not blamed for the misses of all. A rollout changes only a map. Pure.
+// first 404 counts for its replica (answers.h), so a canary is not blamed for the misses of all.
+// The door remembers for a minute the files that no version has. Their first 404 does not count either, since round robin can
+// send all of them to the new replicas. A rollout changes only a map. Pure.
 #pragma once
 
 #include <string>
@@ -26,6 +28,7 @@ std::string RenderVersionChoice(const DoorConfig& config);
 std::string RenderVersionServer(std::string_view prefix, const DoorService& service,
                                 const DoorConfig& config);
 // Of a frontend that takes requests from doors. The version follows the rank (ranks.h), where released versions ignore it.
+// It is vHASH, or `none` at the first attempt for a file that no version has.
 inline constexpr std::string_view kReadVersionRule =
     "  http-request set-var(txn.version) req.hdr(x-homeostat-service,3)\n";
 
