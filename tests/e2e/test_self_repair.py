@@ -110,6 +110,10 @@ class Administration(RepairCase):
         self.shell(0, "tc qdisc del dev $bridge clsact; for wire in $wires; do bridge link set dev $wire isolated off; done")
         self.soon(lambda: set(re.findall(r"bpf|isolated \w+", self.shell(0, "tc f show dev $bridge egress; bridge -d link"))),
                   {"bpf", "isolated on"}, "the filter and the isolation")
+        for links in ("$bridge", "$wires"):
+            self.shell(0, f"for link in {links}; do ip link set $link mtu 1300; done")
+            self.soon(lambda: set(re.findall(r"mtu \d+", self.shell(0, "ip link show $bridge; ip link show master $bridge"))),
+                      {"mtu 1500"}, f"the MTU of {links}")
         self.call_all()
 
 

@@ -8,6 +8,7 @@
 
 #include "runtime/network/call_routes.h"
 #include "runtime/network/netlink.h"
+#include "runtime/network/wires.h"
 
 namespace hs {
 
@@ -45,7 +46,8 @@ void ReadRouteChanges(int socket, NodeId node, KernelChanges& changes) {
       const NetlinkAttributes found = AttributesOf(message, sizeof *link);
       const bool is_open_port = link->ifi_family == AF_BRIDGE && !found[IFLA_PROTINFO].empty() &&
                                 found.Inside(IFLA_PROTINFO).As<std::uint8_t>(IFLA_BRPORT_ISOLATED) == 0;
-      if (type == RTM_NEWLINK && (link->ifi_flags & IFF_UP) != 0 && !is_open_port) return;
+      const bool is_narrow = !found[IFLA_MTU].empty() && found.As<int>(IFLA_MTU) < kUsualMtu;
+      if (type == RTM_NEWLINK && (link->ifi_flags & IFF_UP) != 0 && !is_open_port && !is_narrow) return;
       const std::string_view name = found.Text(IFLA_IFNAME);
       if (name == bridge) changes.bridge = true;
       if (name.starts_with("hsv")) changes.wires.emplace(name);

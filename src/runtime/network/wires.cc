@@ -308,6 +308,12 @@ Result<void> RestoreBridge(const std::string& name, const IpAddress& address, co
   Result<Netlink> kernel = Netlink::Open();
   if (!kernel) return std::unexpected(kernel.error());
   const auto index = static_cast<int>(if_nametoindex(name.c_str()));
+  // Once it is set, the bridge's MTU no longer follows its ports. So it is set only where it is too small.
+  if (MtuOfInterface(name) < kUsualMtu) {
+    NetlinkMessage widen = UpMessage(index);
+    widen.PutNumber(IFLA_MTU, kUsualMtu);
+    if (auto done = kernel->Do(widen, "cannot restore the MTU of " + name); !done) return done;
+  }
   return AddBridgeRoute(
       *kernel,
       HostRouteMessage(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, index, AddressOf(range.first), range.bits),
@@ -408,7 +414,7 @@ Result<void> RestoreWire(const Wire& wire) {
   const auto bridge = static_cast<int>(if_nametoindex(wire.bridge.c_str()));
   const auto outside = static_cast<int>(if_nametoindex(wire.outside.c_str()));
   NetlinkMessage join = UpMessage(outside);
-  join.PutNumber(IFLA_MASTER, bridge);
+  join.PutNumber(IFLA_MASTER, bridge).PutNumber(IFLA_MTU, std::max(wire.mtu, kUsualMtu));
   if (auto done = kernel->DoAll({join, IsolateMessage(outside)}, "cannot reconnect " + wire.outside); !done)
     return done;
   return RouteToWire(*kernel, wire, bridge, NLM_F_EXCL);
