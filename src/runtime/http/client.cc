@@ -167,9 +167,10 @@ Task<Result<HttpReply>> CallUnix(UnixTarget target, const HttpCall& call, TakePi
   if (code) {
     co_return Fail(
         Reaction::kReconnect,
-        fmt::format("no agent answers at {} ({}); is 'homeostat up' running with this data directory? "
-                    "Use --data DIR or --addr IP:PORT to name another",
-                    path, code.message()));
+        fmt::format(
+            "no agent answers at {} ({}); is 'homeostat up' running with this data directory? "
+            "Use --data DIR or --addr IP:PORT to name another. 'homeostat doctor' looks for the cause",
+            path, code.message()));
   }
   Exchange<UnixSocket> exchange(socket, watchdog, call, "", std::move(take));
   co_return co_await exchange.Run();
