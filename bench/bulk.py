@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""iperf3 to a service name on another box: over the kernel path, and through the proxy. See bench/README.md.
+"""iperf3 and small queries to a service name on another box: over the kernel path, and through the proxy. See bench/README.md.
 
 The two take turns in short runs, on an idle machine and beside one busy loop for each core.
 """
@@ -11,14 +11,38 @@ import pathlib
 import statistics
 import subprocess
 import sys
+import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from fleet import Table, alone  # noqa: E402
 from container_boxes import on, service  # noqa: E402
-from container_sockets import containers  # noqa: E402
+from container_sockets import Place, containers  # noqa: E402
 from namespaces import Net, NetCluster  # noqa: E402
 from overlay import REGISTRY, background, gbit_per_s  # noqa: E402
 from registry import Registry  # noqa: E402
+
+ECHO_PORT = 7000
+ECHO = f"""import socket
+server = socket.create_server(("", {ECHO_PORT}))
+while True:
+    with server.accept()[0] as client:
+        while query := client.recv(100):
+            client.sendall(query)
+"""
+
+
+def queries_per_s(client: Place, address: str, seconds: int, per_connection: int) -> float:
+    """One query at a time, as a page asks its database."""
+    began, answered = time.monotonic(), 0
+    while time.monotonic() < began + seconds:
+        with client.open(timeout=10) as connection:
+            connection.connect((address, ECHO_PORT))
+            for _ in range(per_connection):
+                connection.sendall(b"?")
+                if connection.recv(1) != b"?":
+                    raise RuntimeError(f"{address} closed a connection")
+        answered += per_connection
+    return answered / (time.monotonic() - began)
 
 
 def main() -> None:
@@ -42,12 +66,21 @@ def main() -> None:
         app, *servers = (containers(cluster, name)[0] for name in ("app", "kernel", "proxy"))
         for server in servers:
             background(cleanups, server, "iperf3", "--server")
+            background(cleanups, server, sys.executable, "-c", ECHO)
         cluster.wait(lambda: "app kernel kernel" in pathlib.Path(here.data, "network/call-paths").read_text()
-                     and all(server.run("ss", "-Hltn") for server in servers), 30, "both paths are ready")
+                     and all(f":{ECHO_PORT}" in server.run("ss", "-Hltn") for server in servers), 30, "both paths are ready")
         addresses = [app.look_up(name)[0] for name in ("kernel", "proxy")]
         # iperf3 takes the port check before the first connection for its client.
         cluster.wait(lambda: subprocess.call(["nsenter", f"--net={app.netns}", "iperf3", "-n", "1", "-c", addresses[1]],
                                              stdout=subprocess.DEVNULL) == 0, 30, "the proxy carries it")
+        for per_connection in (1000, 10):
+            runs = [[queries_per_s(app, address, options.seconds, per_connection) for address in addresses]
+                    for _ in range(options.rounds)]
+            table.row(  # type: ignore[no-untyped-call]
+                f"{per_connection} queries a connection: kernel path / proxy",
+                round(statistics.median(a / b for a, b in runs), 2), "",
+                kernel_per_s=round(statistics.median(a for a, _ in runs)),
+                proxy_per_s=round(statistics.median(b for _, b in runs)))
         for state, loops in (("idle", 0), ("busy", len(os.sched_getaffinity(0)))):
             for _ in range(loops):
                 background(cleanups, app, "setsid", "sh", "-c", "while :; do :; done")
