@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -45,6 +46,54 @@ class Build(unittest.TestCase):
         done = subprocess.run([ROOT / "tools/check", "--long", "assan"], capture_output=True, text=True, check=False)
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertRegex(done.stderr, r"(?s)'assan' is not a part.*\nasan ")
+
+
+class LongCheck(unittest.TestCase):
+    """The real driver in a repository of its own, whose parts are quick."""
+
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(ROOT / "tools", self.root / "tools")
+        path = self.root / "tools/check-long"
+        path.write_text(path.read_text().replace("source tools/check-record", """source tools/check-record
+parts=("one first" "two second" "three third")
+long_one() { echo one >>build/ran; }
+long_two() { echo two >>build/ran; [ ! -e build/kill ] || kill -KILL 0; [ ! -e build/fail ]; true; }
+long_three() { echo three >>build/ran; }"""))
+        (self.root / ".gitignore").write_text("build\n")
+        (self.root / "build").mkdir()
+        self.git("init")
+        self.commit()
+
+    def git(self, *words):
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *words], cwd=self.root,
+                       check=True, capture_output=True)
+
+    def commit(self):
+        self.git("add", ".")
+        self.git("commit", "-m", "a change")
+
+    def check(self, *words, two=""):
+        """Returns the exit status, the parts that ran, and the results afterwards."""
+        ran, sign, command = self.root / "build/ran", self.root / "build" / (two or "pass"), [self.root / "tools/check", "--long"]
+        ran.write_text("")
+        sign.touch()
+        done = subprocess.run([*command, *words], capture_output=True, check=False, start_new_session=True)
+        sign.unlink()
+        rows = subprocess.check_output([*command, "results"], text=True).splitlines()[1:]
+        return done.returncode, ran.read_text().split(), [row.split()[2] for row in rows]
+
+    def test_it_resumes_on_the_same_commit_only(self):
+        whole = (0, ["one", "two", "three"], ["passed"] * 3)
+        self.assertEqual(self.check(two="kill"), (-9, ["one", "two"], ["passed", "unfinished", "not-run"]))
+        self.assertEqual(self.check(two="fail"), (1, ["two", "three"], ["passed", "failed", "passed"]))
+        self.assertEqual(self.check(), (0, ["two"], ["passed"] * 3))
+        self.assertEqual(self.check(), (0, [], ["passed"] * 3))
+        self.assertEqual(self.check("three"), (0, ["three"], ["passed"] * 3))
+        (self.root / "new").touch()
+        self.assertEqual([self.check(), self.check()], [whole, whole], "a tree with changes")
+        self.commit()
+        self.assertEqual(self.check(), whole)
 
 
 @needs.programs("nginx")
