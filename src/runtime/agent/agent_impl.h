@@ -201,7 +201,9 @@ class Agent : public ApiBackend {
     if (syslog_) syslog_->SetServices(node_->Services());
     processes_->Start(output);
   }
-  void Do(SignalReplica& output) { processes_->Signal(output); }
+  void Do(SignalReplica& output) {
+    proxies_->door().Withdraw(output.id, [this, output] { processes_->Signal(output); });
+  }
   void Do(KillReplica& output) { processes_->Kill(output); }
   void Do(ForgetReplica& output) {
     proxies_->names().Forget(output.id);

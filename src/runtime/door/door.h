@@ -73,6 +73,10 @@ class HaproxyDoor {
   // `done` is called once the status is that of the newest table; at once if it is already.
   void AwaitStatus(std::function<void()> done);
 
+  // Call it before a replica is told to stop. One that drains may still get requests for its version's files (versions.h), and
+  // HAProxy waits a second after a refused connection. `done` is called when it gets none any more, after 200 ms at most.
+  void Withdraw(ReplicaId replica, std::function<void()> done);
+
   // Requests come to replicas here (again): their limits are looked at now, not at the next pause's end.
   void LookAtLimits();
 

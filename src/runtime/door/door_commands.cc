@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -13,6 +14,7 @@
 #include "runtime/door/files.h"
 #include "runtime/door/forwarding.h"
 #include "runtime/door/sessions.h"
+#include "runtime/door/versions.h"
 #include "runtime/door/waiting.h"
 #include "runtime/os/files.h"
 
@@ -30,6 +32,17 @@ Endpoint AddressToReset(const Backends& backends, std::string_view server) {
 }
 
 }  // namespace
+
+void HaproxyDoor::Withdraw(ReplicaId replica, std::function<void()> done) {
+  const std::string server = DrainingVersionServer(impl_->want, replica);
+  if (server.empty() || impl_->closed) return done();
+  asio::co_spawn(
+      impl_->io,
+      AskHaproxy(MasterSocketPath(impl_->config), fmt::format("@1 set server {} state maint", server), 200ms),
+      [impl = impl_, call = std::move(done)](const std::exception_ptr&, const Result<std::string>&) {
+        if (impl->on_status) call();  // Otherwise the owner is gone.
+      });
+}
 
 awaitable<Result<std::string>> HaproxyDoor::Impl::AskWorker(const std::string& command) {
   co_return co_await AskHaproxy(MasterSocketPath(config), "@1 " + command, kAskTimeout);

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "core/door/door_table.h"
 #include "runtime/door/commands.h"
 #include "runtime/door/shaping.h"
 
@@ -23,6 +26,18 @@ Routes VersionServersOf(const DoorTable& table) {
     }
   }
   return servers;
+}
+
+std::string DrainingVersionServer(const DoorTable& table, ReplicaId replica) {
+  for (const DoorService& service : table.services) {
+    for (const DoorVersion& version : service.versions) {
+      const auto server = std::ranges::find(service.local, version.replica, &DoorServer::name);
+      if (server != service.local.end() && server->state == ServerState::kDrain &&
+          ReplicaOf(server->name) == replica)
+        return fmt::format("in_{}/{}", service.name, server->name);
+    }
+  }
+  return {};
 }
 
 // The older version may have stopped meanwhile, so its refusal is no last word.

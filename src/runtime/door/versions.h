@@ -20,6 +20,8 @@ namespace hs {
 // BACKEND -> OLDER/NEWER, and BACKEND/VERSION -> the server that has it.
 std::string VersionsPath(const DoorConfig& config);
 Routes VersionServersOf(const DoorTable& table);
+// Returns BACKEND/SERVER if the replica drains here and is asked for its version's files. Otherwise empty.
+std::string DrainingVersionServer(const DoorTable& table, ReplicaId replica);
 
 std::string RenderVersionSections(const DoorTable& table, const DoorConfig& config);
 // Of a public frontend, before its other `use_backend` lines for services.
