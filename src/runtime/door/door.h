@@ -74,7 +74,7 @@ class HaproxyDoor {
   void AwaitStatus(std::function<void()> done);
 
   // Call it before a replica is told to stop. One that drains may still get requests for its version's files (versions.h), and
-  // HAProxy waits a second after a refused connection. `done` is called when it gets none any more, after 200 ms at most.
+  // HAProxy waits a second after a refused connection. `done` is called when HAProxy has answered, or after 200 ms without an answer.
   void Withdraw(ReplicaId replica, std::function<void()> done);
 
   // Requests come to replicas here (again): their limits are looked at now, not at the next pause's end.

@@ -6,7 +6,7 @@
 //
 // HAProxy repeats a request unchanged, and cannot tell which version answered. So the first one may be asked twice. Only the
 // first 404 counts for its replica (answers.h), so a canary is not blamed for the misses of all.
-// The door remembers for a minute the files that no version has. Their first 404 does not count either, since round robin can
+// The door remembers for a minute the files that no version has. Later requests for these do not count, since round robin can
 // send all of them to the new replicas. A rollout changes only a map. Pure.
 #pragma once
 

@@ -308,7 +308,7 @@ Result<void> RestoreBridge(const std::string& name, const IpAddress& address, co
   Result<Netlink> kernel = Netlink::Open();
   if (!kernel) return std::unexpected(kernel.error());
   const auto index = static_cast<int>(if_nametoindex(name.c_str()));
-  // Once it is set, the bridge's MTU no longer follows its ports. So it is set only where it is too small.
+  // An explicit MTU stops the bridge from following its ports, so only an MTU that is too small is replaced.
   if (MtuOfInterface(name) < kUsualMtu) {
     NetlinkMessage widen = UpMessage(index);
     widen.PutNumber(IFLA_MTU, kUsualMtu);
