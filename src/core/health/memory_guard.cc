@@ -53,6 +53,16 @@ bool LacksRoomToReturn(const MemorySample& sample, std::map<std::string, std::ui
   });
 }
 
+// A first copy that has shrunk, as it does while it ends, counts with its former size.
+bool IsSecondCopy(const MemoryUser& copy, const MemorySample& sample, const MemoryGrowth::Taken& taken) {
+  return std::ranges::any_of(sample.users, [&](const MemoryUser& first) {
+    if (&first == &copy || first.service != copy.service || !(first.is_surplus || copy.is_surplus))
+      return false;
+    const auto lost = static_cast<std::uint64_t>(std::max<std::int64_t>(0, -taken.by_run.at(first.run)));
+    return copy.used_bytes <= first.used_bytes.value_or(0) + lost + sample.level.FloorBytes() / 4;
+  });
+}
+
 std::string EvictionWords(const MemoryUser& user, std::int64_t grown_bytes, const MemoryLevel& level) {
   std::string words = "the box had " + SizeText(level.available_bytes) + " of " +
                       SizeText(level.total_bytes) + " of memory left";
@@ -174,12 +184,11 @@ std::optional<Eviction> MemoryGuard::Choose(Time now, const MemorySample& sample
   const MemoryUser& grower = *first->user;
   // A box that is always nearly full still needs backups and rollouts. The kernel kills a backup or a second copy first,
   // so waiting risks no needed replica.
-  const bool is_second_copy = std::ranges::any_of(sample.users, [&](const MemoryUser& user) {
-    return &user != &grower && user.service == grower.service && (user.is_surplus || grower.is_surplus) &&
-           grower.used_bytes <= user.used_bytes.value_or(0) + sample.level.FloorBytes() / 4;
+  // It need not be the first to evict: the replica that an earlier step of the rollout started has grown too.
+  const bool is_passing = std::ranges::any_of(candidates, [&](const EvictionCandidate& one) {
+    return one.grows && (one.user->kind == WorkKind::kBackup || IsSecondCopy(*one.user, sample, taken));
   });
-  if ((grower.kind == WorkKind::kBackup || is_second_copy) && first->grows && stalls_since_ == kNever &&
-      sample.level.FreeBytes() >= sample.level.FloorBytes() / 4)
+  if (is_passing && stalls_since_ == kNever && sample.level.FreeBytes() >= sample.level.FloorBytes() / 4)
     return std::nullopt;
   const MemoryUser* victim = &grower;
   const std::uint64_t demand = suspects_.DemandBytes(grower);

@@ -323,6 +323,33 @@ TEST_F(MemoryGuardTest, ASecondCopyMayUseAPartOfTheFloor) {
   EXPECT_THAT(evicted_, ::testing::IsEmpty());
 }
 
+// A busy box takes no sample between the end of one second copy and the start of the next.
+TEST_F(MemoryGuardTest, SoMayTheSecondCopiesOfTwoServicesInARow) {
+  Start("db", 510);
+  Start("two", 150);
+  Start("old", 150);
+  Pass(10s);
+  End("old");
+  Start("one", 151);
+  StartSurplus("two", 150);
+  users_.back().reserved_bytes = 0;
+  users_.back().priority = kPriorityDefault;
+  users_.back().is_serving = false;
+  Pass(10s);
+  EXPECT_THAT(evicted_, ::testing::IsEmpty());
+}
+
+TEST_F(MemoryGuardTest, AFirstCopyThatIsEndingCountsWithItsFormerSize) {
+  Start("db", 680);
+  StartSurplus("web", 150);
+  users_.back().is_serving = false;
+  Pass(10s);
+  Start("web", 150);
+  Set("web", 125);
+  Pass(10s);
+  EXPECT_THAT(evicted_, ::testing::IsEmpty());
+}
+
 TEST_F(MemoryGuardTest, ABackupMayUseMostOfTheFloor) {
   Start("db", 930);
   Pass(10s);
