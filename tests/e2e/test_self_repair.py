@@ -1,6 +1,7 @@
 """Calls between services outlast ordinary administration, and a box reports the paths that it cannot repair."""
 
 import contextlib
+import itertools
 import os
 import pathlib
 import re
@@ -64,7 +65,9 @@ class Administration(RepairCase):
         self.assertLess(max(stalls.values()), 15, "a call that conntrack has lost hangs until the next keepalive")
 
     def test_a_server_may_send_while_the_rules_are_missing(self):
-        for box, node in enumerate(self.cluster.nodes):
+        """A reload in the middle of a repair leaves only some of the tables."""
+        removals = (f"nft '{RELOAD}'", 'nft "flush ruleset; $(nft list table ip ${table}_resets)"')
+        for removal, (box, node) in itertools.product(removals, enumerate(self.cluster.nodes)):
             calls = self.call_all()
             servers = [pid for one in SERVERS for replica in self.replicas_of(one)
                        for pid in map(int, re.findall(r"pid=(\d+)", replica.run("ss", "-Htnp", "state", "established")))]
@@ -74,13 +77,13 @@ class Administration(RepairCase):
                 connection.sendall(b"!")
             settle(0.3)
             node.signal_agent(signal.SIGSTOP)
-            self.net.run(box, "nft", RELOAD)
+            self.shell(box, removal)
             for pid in servers:
                 os.kill(pid, signal.SIGCONT)
             settle(0.3)
             node.signal_agent(signal.SIGCONT)
             self.assertEqual({connection.recv(1) for connection in calls.values()}, {b"!"})
-            self.assert_all_work(calls, f"after the reload on box {box}")
+            self.assert_all_work(calls, f"after {removal} on box {box}")
 
     def test_changed_tables_are_restored_and_intact_ones_are_left_alone(self):
         def listing(flags=""):

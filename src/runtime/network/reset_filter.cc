@@ -21,13 +21,17 @@ namespace {
 constexpr std::uint32_t kResetMark = 0x68000100;
 
 // The chain runs last, so that no other table reads or replaces the mark.
+// This table can exist while the others are missing, so it marks only what needs no translation or has had it.
 constexpr std::string_view kResetTable = R"(table ip {0}_resets {{ }}
 delete table ip {0}_resets
 table ip {0}_resets {{
   chain leaving {{
     type filter hook postrouting priority 1000;
-    tcp flags == rst oifname "{1}" meta mark set {2}
-    tcp sport {3} oifname "{1}" meta mark set {2}
+    oifname != "{1}" accept
+    ct state invalid accept
+    tcp sport {3} ct direction reply ct status dnat accept
+    tcp flags == rst meta mark set {2}
+    tcp sport {3} meta mark set {2}
   }}
 }}
 )";
