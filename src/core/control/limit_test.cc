@@ -167,6 +167,22 @@ TEST(ConcurrencyLimit, ChangesOfTheAppAreFollowedWithinAStorm) {
   }
 }
 
+TEST(ConcurrencyLimit, PagesThatAStormMakesSlowerKeepAllWorkersBusy) {
+  for (const bool random : {false, true}) {
+    for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
+      SCOPED_TRACE(fmt::format("random {}, seed {}", random, seed));
+      ModelledSite site(seed);
+      Become(site, {"", 4, 0.1, random});
+      site.visitors = 0.3 * site.Capacity();
+      site.Run(40);
+      site.page.seconds *= 1.8;
+      site.visitors = 5 * site.Capacity();
+      site.Run(5);
+      EXPECT_GT(ServedOf(site, 35), 0.87);
+    }
+  }
+}
+
 TEST(ConcurrencyLimit, NothingIsRefusedBelowTheCapacity) {
   for (const ModelledApp& app : kModelledApps) {
     for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
