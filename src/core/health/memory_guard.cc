@@ -185,8 +185,10 @@ std::optional<Eviction> MemoryGuard::Choose(Time now, const MemorySample& sample
   // A box that is always nearly full still needs backups and rollouts. The kernel kills a backup or a second copy first,
   // so waiting risks no needed replica.
   // It need not be the first to evict: the replica that an earlier step of the rollout started has grown too.
-  const bool is_passing = std::ranges::any_of(candidates, [&](const EvictionCandidate& one) {
-    return one.grows && (one.user->kind == WorkKind::kBackup || IsSecondCopy(*one.user, sample, taken));
+  const bool is_passing = std::ranges::any_of(sample.users, [&](const MemoryUser& user) {
+    return 2 * taken.by_run.at(user.run) >= std::min(fastest, taken.by_work) &&
+           !evicted_.contains(user.run) &&
+           (user.kind == WorkKind::kBackup || IsSecondCopy(user, sample, taken));
   });
   if (is_passing && stalls_since_ == kNever && sample.level.FreeBytes() >= sample.level.FloorBytes() / 4)
     return std::nullopt;

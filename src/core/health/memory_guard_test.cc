@@ -325,15 +325,13 @@ TEST_F(MemoryGuardTest, ASecondCopyMayUseAPartOfTheFloor) {
 
 // A busy box takes no sample between the end of one second copy and the start of the next.
 TEST_F(MemoryGuardTest, SoMayTheSecondCopiesOfTwoServicesInARow) {
-  Start("db", 510);
-  Start("two", 150);
+  Start("db", 670);
+  Start("two", 70);
   Start("old", 150);
   Pass(10s);
   End("old");
   Start("one", 151);
-  StartSurplus("two", 150);
-  users_.back().reserved_bytes = 0;
-  users_.back().priority = kPriorityDefault;
+  StartSurplus("two", 70);
   users_.back().is_serving = false;
   Pass(10s);
   EXPECT_THAT(evicted_, ::testing::IsEmpty());
