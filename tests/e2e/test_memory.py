@@ -180,8 +180,18 @@ class Memory(ClusterCase):
         done = run(self.cluster, "run", "--data", self.node.data, "--service", "db", "--", "env", "HOLD=0", sys.executable, "-S",
                    "hog.py", "40,300")
         self.assertNotEqual(done.returncode, 0)
-        self.assertIn("evicted", done.stderr)
+        # A cgroup's counters can be a second late, so the kernel may come first.
+        self.assertRegex(done.stderr, "evicted|the kernel killed the command for lack of memory")
         self.assertEqual(self.pid("db"), database)
+
+    @long_only
+    @needs.containers
+    def test_a_one_off_command_beyond_its_limit_names_that_limit(self):
+        self.cluster.deploy(self.compose(container("small", "exec sleep 1000", "mem_limit: 32m")))
+        for command, told in (("exec tail /dev/zero", "lack of memory; its limit is 32"), ("exit 137", "^$")):
+            done = run(self.cluster, "run", "--data", self.node.data, "--service", "small", "--", "sh", "-c", command)
+            self.assertEqual(done.returncode, 137)
+            self.assertRegex(done.stderr, told)
 
     @long_only
     def test_a_task_that_leaks_is_ended_and_its_job_fails(self):

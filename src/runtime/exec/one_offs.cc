@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fmt/format.h>
+#include <signal.h>
 #include <string.h>
 
 #include <algorithm>
@@ -17,9 +18,11 @@
 #include <utility>
 
 #include "api/exec/exec_frames.h"
+#include "base/size_text.h"
 #include "core/model/architecture.h"
 #include "core/model/places.h"
 #include "runtime/container/groups.h"
+#include "runtime/container/memory_groups.h"
 #include "runtime/exec/exec_session.h"
 #include "runtime/os/fd.h"
 #include "runtime/process/cgroup.h"
@@ -214,14 +217,26 @@ class OneOffs::Session final : public ByteSink, public std::enable_shared_from_t
     const auto ended = [weak = weak_from_this()](std::string last) {
       if (const auto self = weak.lock()) self->Remove(std::move(last));
     };
+    machine_kills_ = KernelKillsIn("");
     program_ =
         StartExec(shared_.io, std::move(request), terminal, std::make_shared<LastFrameHolder>(out_, ended));
     program_->Write(std::exchange(early_, {}));
     for (auto& resume : std::exchange(resume_, {})) program_->OnRoom(std::move(resume));
   }
 
+  // A plain process may have no group of its own, and a container's group may have gone with it.
+  void TellOfKernelKill() {
+    const std::optional<std::uint64_t> own = KernelKillsIn(GroupOf(shared_.host.hosting.node, order_.id));
+    if (own ? *own == 0 : KernelKillsIn("") == machine_kills_) return;
+    const std::uint64_t limit = order_.spec->limits.memory_bytes;
+    out_->Write(ExecFrame(
+        'r', fmt::format("homeostat: the kernel killed the command for lack of memory{}{}\n",
+                         limit == 0 ? "" : "; its limit is " + SizeText(limit), command_.tty ? "\r" : "")));
+  }
+
   void Remove(std::string last) {
     if (stopped_) last.clear();
+    if (last == ExecFrame('x', std::to_string(128 + SIGKILL))) TellOfKernelKill();
     lifeline_.Close();
     OnDisk([&host = shared_.host, id = order_.id] { RemoveOneOff(host, id); },
            [last = std::move(last)](Session& self) { self.Finish(last); });
@@ -248,6 +263,7 @@ class OneOffs::Session final : public ByteSink, public std::enable_shared_from_t
   std::string early_;  // the caller's frames, until the program runs
   std::vector<std::function<void()>> resume_;
   std::string why_stopped_;
+  std::optional<std::uint64_t> machine_kills_;  // at the launch
   bool stopped_ = false;
   bool finished_ = false;
 };
