@@ -9,7 +9,7 @@ import signal
 import time
 import unittest
 
-from call_paths import FAR, FAR_PAIR, KERNEL, NEAR, PROXY, SERVERS, PathsCase, Server, outcome, repeating
+from call_paths import ECHO_PORT, FAR, FAR_PAIR, KERNEL, NEAR, NEAR_PAIR, PROXY, SERVERS, PathsCase, Server, outcome, repeating
 from container_boxes import serve_images
 from support import PATIENCE, long_only, settle
 
@@ -64,11 +64,12 @@ class Administration(RepairCase):
                 self.assert_comes_back(idle[FAR.name], bytes(1 << 20))
         self.assertLess(max(stalls.values()), 15, "a call that conntrack has lost hangs until the next keepalive")
 
-    def test_a_server_may_send_while_the_rules_are_missing(self):
+    def test_a_server_may_send_and_a_call_may_begin_while_the_rules_are_missing(self):
         """A reload in the middle of a repair leaves only some of the tables."""
         removals = (f"nft '{RELOAD}'", 'nft "flush ruleset; $(nft list table ip ${table}_resets)"')
         for removal, (box, node) in itertools.product(removals, enumerate(self.cluster.nodes)):
-            calls = self.call_all()
+            calls, late = self.call_all(), self.enterContext(self.app.open(timeout=0))
+            address = self.address_of(NEAR_PAIR)
             servers = [pid for one in SERVERS for replica in self.replicas_of(one)
                        for pid in map(int, re.findall(r"pid=(\d+)", replica.run("ss", "-Htnp", "state", "established")))]
             for pid in servers:
@@ -78,12 +79,15 @@ class Administration(RepairCase):
             settle(0.3)
             node.signal_agent(signal.SIGSTOP)
             self.shell(box, removal)
+            late.connect_ex((address, ECHO_PORT))
             for pid in servers:
                 os.kill(pid, signal.SIGCONT)
             settle(0.3)
             node.signal_agent(signal.SIGCONT)
             self.assertEqual({connection.recv(1) for connection in calls.values()}, {b"!"})
             self.assert_all_work(calls, f"after {removal} on box {box}")
+            late.settimeout(PATIENCE)
+            self.assertEqual(late.recv(100), NEAR_PAIR.greeting)
 
     def test_changed_tables_are_restored_and_intact_ones_are_left_alone(self):
         def listing(flags=""):

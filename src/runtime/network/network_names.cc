@@ -170,6 +170,7 @@ void NetworkHost::Impl::ReplaceRules(const Rules& before) {
   rules_known = changed || own_table.Load(rules.table, RenderRules(rules)).has_value();
   if (!were_known || !LeadDatagramsAlike(before, rules)) ForgetStaleUdpFlows(before, rules);
   if (were_known || !rules_known || addresses.here.empty()) return;
+  ForgetUntranslatedCalls(rules);
   SkipWindowChecks([&](const CallFlow& flow) {
     return addresses.here.contains(NumberOf(flow.caller.ip)) ||
            addresses.here.contains(NumberOf(flow.server.ip));

@@ -90,6 +90,7 @@ std::string NetworkRules(const Rules& rules) {
 
 // Packets between replicas never leave by another interface than the carrier: not while it is away, and not when their
 // replica is gone. All that containers send to the outside is translated.
+// A call that began while the rules were missing is not refused: it waits for ForgetUntranslatedCalls().
 std::string ForwardRules(const Rules& rules) {
   return fmt::format(
       R"(  chain outward {{
@@ -108,6 +109,7 @@ std::string ForwardRules(const Rules& rules) {
     iifname "hs-*" oifname "hs-*" jump together
     iifname "{carrier}" drop
     ip saddr . ip daddr @reach ip daddr @kept meta l4proto udp accept
+    ip daddr {services} ct status confirmed drop
     ip daddr {services} meta l4proto tcp reject with tcp reset
     ip daddr {services} reject
     ip saddr != @brought_open ip saddr {closed} reject

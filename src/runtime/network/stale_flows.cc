@@ -52,4 +52,12 @@ void ForgetStaleUdpFlows(const Rules& before, const Rules& rules) {
   ForgetUdpFlows([&](const UdpFlow& flow) { return IsStale(flow, own, before, rules); });
 }
 
+void ForgetUntranslatedCalls(const Rules& rules) {
+  std::vector<CallFlow> flows = ListCallFlows(0, 0).value_or(std::vector<CallFlow>{});
+  std::erase_if(flows, [&](const CallFlow& flow) {
+    return flow.server != flow.asked || !rules.plan.Services().Overlaps({NumberOf(flow.asked.ip)});
+  });
+  ForgetCallFlows(flows);
+}
+
 }  // namespace hs

@@ -1,4 +1,4 @@
-// Which UDP flows of the kernel the rules would now lead elsewhere.
+// Which flows of the kernel the rules would now lead elsewhere.
 #pragma once
 
 #include <set>
@@ -15,5 +15,7 @@ bool IsStale(const UdpFlow& flow, const std::set<IpAddress>& own, const Rules& b
 
 // After the kernel has got `rules`.
 void ForgetStaleUdpFlows(const Rules& before, const Rules& rules);
+// A call that began while the rules were missing keeps its lack of a translation, so its repeated SYN would lead nowhere.
+void ForgetUntranslatedCalls(const Rules& rules);
 
 }  // namespace hs
