@@ -30,14 +30,17 @@ std::vector<record::OutputLine> LastOutputOf(const std::filesystem::path& data_d
   return lines;
 }
 
-void AddOutputOfFailures(const std::filesystem::path& data_dir, NodeId self,
+// Returns whether it added any.
+bool AddOutputOfFailures(const std::filesystem::path& data_dir, NodeId self,
                          std::vector<record::Entry>& entries) {
-  for (std::size_t i = 0; i < entries.size(); ++i) {
+  const std::size_t before = entries.size();
+  for (std::size_t i = 0; i < before; ++i) {
     const auto* event = std::get_if<record::OrderedEvent>(&entries[i].body);
     if (event == nullptr || event->node != self || !record::WantsOutput(*event)) continue;
     auto lines = LastOutputOf(data_dir, *event);
     if (!lines.empty()) entries.push_back(record::OutputEntry(entries[i], std::move(lines)));
   }
+  return entries.size() > before;
 }
 
 }  // namespace
@@ -91,7 +94,7 @@ void RecordHost::Poll() {
   for (auto& event : witness_.Step(WallNow(), node.Members(), self_, [&node] { return node.Events(); }))
     recorder_.AddEvent(std::move(event));
   if (now >= trim_at_) Trim();
-  Write(recorder_.TakeDue(WallNow()));
+  Write(recorder_.TakeDue(WallNow()), Copies::kAtOnce);
   if (!replicator_.TakeListingDue(now, node.Members())) return SendCopies();
   OnDisk([this] {
     OnLoop([this, segments = writer_.List()] {
@@ -101,17 +104,18 @@ void RecordHost::Poll() {
   });
 }
 
-void RecordHost::Write(std::vector<record::Entry> entries) {
+void RecordHost::Write(std::vector<record::Entry> entries, Copies copies) {
   if (entries.empty() || writes_waiting_ >= kRecordWritesWaitingMax) return;
   ++writes_waiting_;
-  OnDisk([this, entries = std::move(entries)]() mutable {
-    AddOutputOfFailures(folder_.path().parent_path(), self_, entries);
+  OnDisk([this, copies, entries = std::move(entries)]() mutable {
+    // Other boxes hear of an event by gossip too, but only this one has a failed replica's output.
+    if (AddOutputOfFailures(folder_.path().parent_path(), self_, entries)) copies = Copies::kAtOnce;
     const auto grown = writer_.Append(entries);
-    OnLoop([this, grown, failure = writer_.failure()] {
+    OnLoop([this, copies, grown, failure = writer_.failure()] {
       if (!std::exchange(write_fails_, !failure.empty()) && write_fails_)
         Log("events and metrics cannot be written to disk, so some are lost: {}", failure);
       replicator_.OfferOwn(grown);
-      SendCopies();
+      if (copies == Copies::kAtOnce) SendCopies();
       if (--writes_waiting_ == 0) Write(recorder_.TakeDue(WallNow()));
     });
     writer_.Sync();

@@ -24,12 +24,15 @@ class RecordHost {
   void Poll();
 
  private:
+  // Each copy costs a TLS handshake, and events come in bursts just when the boxes need their processors to heal.
+  enum class Copies : std::uint8_t { kAtOnce, kAtNextPoll };
+
   void OnDisk(std::function<void()> work);
   void OnLoop(std::function<void()> work);
   WallMs WallNow() const { return box_.node().MedianWall(ReadClocks()); }
   void Report(const std::string& kind, const std::string& cause, Reason reason = {});
   void ReportRestart(const std::vector<AuditSegment>& segments);
-  void Write(std::vector<record::Entry> entries);
+  void Write(std::vector<record::Entry> entries, Copies copies = Copies::kAtNextPoll);
   void Trim();
   void SendCopies();
 
