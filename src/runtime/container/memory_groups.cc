@@ -58,9 +58,15 @@ std::optional<GroupMemory> MemoryOf(const std::string& group, const ControllerMo
   const std::optional<std::string> stat = ReadMemoryFile(group, "memory.stat", mount);
   if (!stat) return std::nullopt;
   const auto of = [&](std::string_view name) { return NumberBehind(*stat, name).value_or(0); };
-  if (!mount.unified) return GroupMemory{of("total_rss ") + of("total_shmem "), of("total_swap ")};
-  return GroupMemory{of("anon ") + of("shmem ") + of("slab_unreclaimable ") + of("pagetables ") +
-                         of("kernel_stack ") + of("sock "),
+  // The statistics can be 2 s old. Memory of work that has just ended would then seem to belong to something else.
+  const auto at_most = [&](const char* charged, std::uint64_t held) {
+    return std::min(held, MemoryNumber(group, charged, mount).value_or(held));
+  };
+  if (!mount.unified)
+    return GroupMemory{at_most("memory.usage_in_bytes", of("total_rss ") + of("total_shmem ")),
+                       of("total_swap ")};
+  return GroupMemory{at_most("memory.current", of("anon ") + of("shmem ") + of("slab_unreclaimable ") +
+                                                   of("pagetables ") + of("kernel_stack ") + of("sock ")),
                      MemoryNumber(group, "memory.swap.current", mount).value_or(0)};
 }
 

@@ -103,6 +103,8 @@ TEST_F(BoxLimitsTest, ReadsVersionOneInAContainerThatSeesOnlyItsOwnGroup) {
   Put("memory/memory.stat", "total_cache 700\ntotal_rss 200");
   EXPECT_EQ(Sensor().ReadCapacity(true), (Capacity{500, 1000}));
   EXPECT_EQ(Measure().memory.available_bytes, 800U);
+  Put("memory/memory.usage_in_bytes", "50");
+  EXPECT_EQ(Measure().memory.available_bytes, 950U) << "the statistics are late";
 }
 
 }  // namespace

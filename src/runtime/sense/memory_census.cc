@@ -170,6 +170,7 @@ MemoryCensus MeasureWork(std::vector<CountedWork> work, const std::filesystem::p
     Weigh(one, all, DetachDumps(one, work));
     for (const pid_t pid : one.processes) all.erase(pid);
   }
+  all.erase(getpid());  // The work must never lose its order of kills to make the agent the victim.
   MemoryCensus census{std::move(work), {}};
   for (const auto& [pid, process] : all)
     census.others.push_back({{process.name, static_cast<std::uint32_t>(pid), process.resident_bytes}, {}});
