@@ -50,7 +50,8 @@ Charge Headroom::ChargeOf(const Footprint& work, const ReplicaStatus* status, co
     if (!work.IsMeasured() && (status == nullptr || status->restarts == 0))
       charge.peak.memory_bytes =
           std::max(charge.peak.memory_bytes, std::min(kUnmeasuredBytes, total_bytes() / 2));
-  } else if (status->restarts > 0) {  // It may still be growing back.
+  } else if (status->restarts > 0 || status->state == ReplicaState::kStopping) {
+    // It may still be growing back, or it has freed memory that its successor will take.
     charge.now.memory_bytes = std::max(charge.now.memory_bytes, use->usual_bytes);
   }
   charge.peak.memory_bytes = std::max(charge.peak.memory_bytes, charge.now.memory_bytes);

@@ -13,6 +13,7 @@ class SizedWorld : public World {
   std::map<NodeId, std::uint32_t> system_millicores;
   std::map<NodeId, std::uint64_t> system_mib, disk_mib;
   std::uint64_t swap_mib = 0;
+  bool frees_when_stopping = false;
   std::map<std::string, int> events;
   int overfull_rounds = 0;
 
@@ -62,8 +63,9 @@ class SizedWorld : public World {
       for (const ReplicaStatus& status : report.replicas) {
         if (status.state == ReplicaState::kStarting || status.state == ReplicaState::kBackoff) continue;
         const std::uint64_t bytes = sizes.at(status.spec) << 20;
-        report.use.replicas.push_back({status.id, {millicores[status.service], bytes}, bytes});
-        used += bytes;
+        const std::uint64_t held = frees_when_stopping && status.state == ReplicaState::kStopping ? 1 : bytes;
+        report.use.replicas.push_back({status.id, {millicores[status.service], held}, bytes});
+        used += held;
         cpu += millicores[status.service];
       }
       overfull_rounds += used + MemoryFloorOf(total) > total + (swap_mib << 20);
@@ -278,6 +280,20 @@ TEST(PlaceByUse, RolloutsTakeTurnsAndStopFirstOnlyWhereNoSecondCopyFits) {
     EXPECT_EQ(w.MissingMib("a") > 0, row.renewed == 0);
     EXPECT_EQ(w.overfull_rounds > 0, row.box_mib == 790) << "only a second copy may take a part of the floor";
   }
+}
+
+TEST(PlaceByUse, AStoppingReplicaKeepsTheMemoryThatItHasFreedForItsSuccessor) {
+  SizedWorld w({700});
+  w.frees_when_stopping = true;
+  w.Deploy(w.Spec("db", "1"), 300);
+  for (const char* version : {"1", "2"}) {
+    for (const char* name : {"a", "b"}) w.Deploy(w.Spec(name, version), 150);
+    for (int round = 0; round < 40; ++round) {
+      w.Run(1);
+      EXPECT_LE(w.On(1, "b"), 1);
+    }
+  }
+  EXPECT_EQ(w.events["rollout.stop-first"], 2);
 }
 
 TEST(PlaceByUse, ARolloutWaitsAMinuteForTheMemoryOfAScheduledRun) {

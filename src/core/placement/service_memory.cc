@@ -58,7 +58,7 @@ void ServicePlan::KeepClaimedMemory(const DesiredService& service, const Service
   if (!service.held && claim == input_.memory.claims.end()) return;
   const BoxIndex box = fleet_.Find(service.held ? service.group.box : claim->second);
   const auto holds_it = [&](const Piece& piece) {
-    return piece.box == box && (service.held || piece.leaving);
+    return piece.box == box && (service.held || piece.leaving) && !piece.Ended();
   };
   if (box == kNoBox || std::ranges::any_of(found.pieces, holds_it)) return;
   fleet_.RoomOf(box).Add(fleet_.ChargeOf(box, service.spec.name));
