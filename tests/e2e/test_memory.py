@@ -180,8 +180,7 @@ class Memory(ClusterCase):
         done = run(self.cluster, "run", "--data", self.node.data, "--service", "db", "--", "env", "HOLD=0", sys.executable, "-S",
                    "hog.py", "40,300")
         self.assertNotEqual(done.returncode, 0)
-        # A cgroup's counters can be a second late, so the kernel may come first.
-        self.assertRegex(done.stderr, "evicted|the kernel killed the command for lack of memory")
+        self.assertIn("evicted", done.stderr)
         self.assertEqual(self.pid("db"), database)
 
     @long_only

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 
 #include "runtime/os/files.h"
 
@@ -9,12 +10,26 @@ namespace hs {
 namespace {
 
 constexpr std::uint64_t kNoMemoryLimit = std::uint64_t{1} << 60;  // v1 writes "none" as a number above this
+constexpr std::uint64_t kStatisticsNoiseBytes = 4 << 20;  // The kernel counts in batches for each core.
 
 std::optional<std::uint64_t> MemoryNumber(const std::string& group, const char* name,
                                           const ControllerMount& mount = TheMemoryMount()) {
   const std::optional<std::uint64_t> number =
       NumberBehind(ReadMemoryFile(group, name, mount).value_or(""), "");
   return number && *number < kNoMemoryLimit ? number : std::nullopt;
+}
+
+// Absent: no group is below this one.
+std::optional<std::uint64_t> HeldBytesBelow(const std::string& group, const ControllerMount& mount) {
+  std::optional<std::uint64_t> sum;
+  std::error_code gone;
+  for (std::filesystem::directory_iterator entry(mount.PathOf(group, ""), gone), end; entry != end;
+       entry.increment(gone)) {
+    if (!entry->is_directory(gone)) continue;
+    const std::filesystem::path below = std::filesystem::path(group) / entry->path().filename();
+    sum = sum.value_or(0) + MemoryOf(below.string(), mount).value_or(GroupMemory{}).held_bytes;
+  }
+  return sum;
 }
 
 }  // namespace
@@ -58,16 +73,30 @@ std::optional<GroupMemory> MemoryOf(const std::string& group, const ControllerMo
   const std::optional<std::string> stat = ReadMemoryFile(group, "memory.stat", mount);
   if (!stat) return std::nullopt;
   const auto of = [&](std::string_view name) { return NumberBehind(*stat, name).value_or(0); };
-  // The statistics can be 2 s old. Memory of work that has just ended would then seem to belong to something else.
-  const auto at_most = [&](const char* charged, std::uint64_t held) {
-    return std::min(held, MemoryNumber(group, charged, mount).value_or(held));
-  };
-  if (!mount.unified)
-    return GroupMemory{at_most("memory.usage_in_bytes", of("total_rss ") + of("total_shmem ")),
-                       of("total_swap ")};
-  return GroupMemory{at_most("memory.current", of("anon ") + of("shmem ") + of("slab_unreclaimable ") +
-                                                   of("pagetables ") + of("kernel_stack ") + of("sock ")),
-                     MemoryNumber(group, "memory.swap.current", mount).value_or(0)};
+  const auto number = [&](const char* name) { return MemoryNumber(group, name, mount); };
+  GroupMemory memory;
+  std::uint64_t listed = 0;
+  if (mount.unified) {
+    const std::uint64_t kernel = of("slab_unreclaimable ") + of("pagetables ") + of("kernel_stack ");
+    memory = {of("anon ") + of("shmem ") + of("sock ") + kernel, number("memory.swap.current").value_or(0)};
+    listed =
+        of("anon ") + of("file ") + of("sock ") + std::max(of("kernel "), kernel + of("slab_reclaimable "));
+  } else {
+    memory = {of("total_rss ") + of("total_shmem "), of("total_swap ")};
+    listed = of("total_rss ") + of("total_cache ") + number("memory.kmem.usage_in_bytes").value_or(0);
+  }
+  // The charge is always current. The statistics of a group that was read while a group below it changed stay as they
+  // were for up to 2 s.
+  const std::optional<std::uint64_t> charged =
+      number(mount.unified ? "memory.current" : "memory.usage_in_bytes");
+  if (!charged) return memory;
+  const bool is_late = std::max(listed, *charged) - std::min(listed, *charged) > kStatisticsNoiseBytes;
+  if (const std::optional<std::uint64_t> below = is_late ? HeldBytesBelow(group, mount) : std::nullopt) {
+    const std::uint64_t freed = listed - std::min(listed, *charged);
+    memory.held_bytes = std::max(*below, memory.held_bytes - std::min(memory.held_bytes, freed));
+  }
+  memory.held_bytes = std::min(memory.held_bytes, *charged);
+  return memory;
 }
 
 std::optional<std::uint64_t> SwapLimitOf(const std::string& group, const ControllerMount& mount) {

@@ -107,5 +107,24 @@ TEST_F(BoxLimitsTest, ReadsVersionOneInAContainerThatSeesOnlyItsOwnGroup) {
   EXPECT_EQ(Measure().memory.available_bytes, 950U) << "the statistics are late";
 }
 
+TEST_F(BoxLimitsTest, TheGroupsBelowCorrectLateStatistics) {
+  const auto mib = [](std::uint64_t count) { return std::to_string(count << 20); };
+  const auto used_mib = [this] { return 700 - (Measure().memory.available_bytes >> 20); };
+  Put("meminfo", "MemTotal: 4000000 kB\nMemAvailable: 3000000 kB");
+  Put("v2/work/memory.max", mib(700));
+  Put("v2/work/memory.stat", "anon " + mib(310) + "\nfile " + mib(200));
+  Put("v2/work/db/memory.stat", "anon " + mib(300));
+  Put("v2/work/web/memory.stat", "anon " + mib(150));
+  Put("v2/work/memory.current", mib(650));
+  EXPECT_EQ(used_mib(), 450U) << "web has grown";
+  Put("v2/work/web/memory.stat", "anon " + mib(10));
+  EXPECT_EQ(used_mib(), 310U) << "the page cache has grown";
+  Put("v2/work/memory.stat", "anon " + mib(450) + "\nfile " + mib(200));
+  Put("v2/work/memory.current", mib(510));
+  EXPECT_EQ(used_mib(), 310U) << "web has shrunk";
+  Put("v2/work/web/memory.stat", "anon " + mib(150));
+  EXPECT_EQ(used_mib(), 450U) << "the page cache has shrunk";
+}
+
 }  // namespace
 }  // namespace hs
