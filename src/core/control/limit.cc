@@ -150,7 +150,9 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   rounds_until_probe_ = probe_pause_ = kProbeRoundsFirst;
   // Requests that share a processor end together, so a short round overstates it too.
   const double wanted = std::min(Wanted(round_), kGain * slowdown_ * reference_.useful + 1);
-  BeginRound(now, stretch > kLate ? std::clamp(wanted, limit_ / kCutMost, limit_) : limit_);
+  // A few answers may be late by chance, and the load of the calm must still be served.
+  const double cut = std::clamp(std::max(wanted, Wanted(calm_)), limit_ / kCutMost, limit_);
+  BeginRound(now, stretch > kLate ? cut : limit_);
 }
 
 void ConcurrencyLimit::BeginRound(double now, double limit) {

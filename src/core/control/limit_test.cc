@@ -195,6 +195,18 @@ TEST(ConcurrencyLimit, NothingIsRefusedBelowTheCapacity) {
   }
 }
 
+TEST(ConcurrencyLimit, AFewLateAnswersDoNotCutItBelowWhatTheCalmNeeds) {
+  ConcurrencyLimit limit;
+  Time now{1s};
+  // Three workers are busy.
+  for (int i = 0; i < 600; ++i, now += 100ms)
+    limit.Step(now, {.answers = {1.5, 0.3, 0.3}, .inside = 3, .usual = 0.2});
+  for (int i = 0; i < 4; ++i, now += 100ms)
+    limit.Step(now, {.answers = {1, 0.2, 0.9}, .inside = 8, .queued = 5, .usual = 0.2});
+  ASSERT_FALSE(limit.open());
+  EXPECT_GE(limit.limit(), 7U);
+}
+
 TEST(ConcurrencyLimit, ManyAtOnceAreNoOverload) {
   for (const double seconds : {0.005, 0.05, 0.3, 1.0, 2.0, 3.0, 8.0}) {
     for (const bool random : {false, seconds <= 1}) {

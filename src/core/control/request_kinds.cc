@@ -69,11 +69,10 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
     kind.learned = std::min(kLearnedMax, kind.learned + answers.count);
   } else if (kind.learned == 1 && kind.role == Role::kWork && kind.latest.count >= 2 * kQuietInside) {
     kind.learned = 2;
-  } else if (const double latest = kind.latest.took / kind.latest.count;
-             kind.latest.count >= std::max(std::min(kind.learned, kLearnedMax / 2), 2 * kind.inside) &&
-             1.5 * latest < kind.normal) {
-    // The quickest answers of a burst come first, so most of its requests must have ended.
-    kind.normal = latest;
+  } else if (kind.latest.count >= std::min(kind.learned, kLearnedMax / 2) &&
+             1.5 * (kind.latest.took + kind.inside * kind.normal) < kind.latest.count * kind.normal) {
+    // The quickest answers of a burst come first, so the requests that are still inside count too.
+    kind.normal = kind.latest.took / kind.latest.count;
   }
 }
 

@@ -100,6 +100,24 @@ TEST(RequestKinds, WebSocketsThatTakeTheWorkersSecondsToReconnectAreNotRefused) 
   EXPECT_EQ(refused + site.Run(5).Refused(), 0);
 }
 
+TEST(RequestKinds, TheQuickestAnswersOfABurstDoNotBecomeTheNorm) {
+  RequestKinds kinds;
+  Time now{1s};
+  const auto normal_after = [&](double answers, double seconds_each, double open) {
+    KindsTick tick;
+    tick.inside = open;
+    tick.kinds["1"] = {.open = open};
+    tick.kinds["1"].prompt = answers;
+    tick.kinds["1"].seconds = answers * seconds_each;
+    const AnswerTimes work = kinds.Step(now += 1s, tick, false).answers;
+    return work.normal / std::max(1.0, work.count);
+  };
+  for (int i = 0; i < 40; ++i) normal_after(1, 1, 1);
+  normal_after(0, 0, 100);
+  EXPECT_NEAR(normal_after(70, 0.45, 30), 1, 0.01);
+  EXPECT_LT(normal_after(300, 0.1, 30), 0.2) << "a version that is really quicker";
+}
+
 TEST(RequestKinds, ABurstOfARareSlowKindIsLetIn) {
   ModelledSite site;
   const SitePath report{.kind = "8", .seconds = 3.5, .needs_worker = false};
