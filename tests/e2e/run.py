@@ -38,6 +38,7 @@ def parse() -> argparse.Namespace:
     part.add_argument("--rest", action="store_true", help="all but those")
     company.add_argument("--alone", action="store_true", help="the tests of alone.txt")
     company.add_argument("--beside", action="store_true", help="all but those")
+    parser.add_argument("--quarter", type=int, choices=range(1, 5), help="only every fourth file, from this one on")
     parser.add_argument("--listed-skips", action="store_true", help="with full rights, a skip fails unless in tests/skips.txt")
     parser.add_argument("--record", action="store_true", help="update times.txt for the files that pass")
     parser.add_argument("--list", action="store_true", help="print the chosen tests, and run none")

@@ -111,6 +111,7 @@ class Commands(unittest.TestCase):
     def test_the_parts_have_each_test_once(self):
         self.assertEqual([self.ran("--smoke"), self.ran("--rest", "--beside"), self.ran("--rest", "--alone")],
                          [[A1, B1], [B2], [A2]])
+        self.assertEqual([self.ran("--quarter", quarter) for quarter in "1234"], [[A1, A2], [B1, B2], [], []])
 
     def test_a_test_that_runs_alone_starts_after_all_others_have_ended(self):
         self.write_tests("b", "time.sleep(1.5)")

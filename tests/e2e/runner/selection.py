@@ -34,6 +34,9 @@ class Selection:
         chosen = self.named(names, "run.py").union(*map(self.of_subject, touched))
         chosen = chosen & smoke if options.smoke else chosen - smoke if options.rest else chosen
         chosen = chosen & self.alone if options.alone else chosen - self.alone if options.beside else chosen
+        if options.quarter:
+            files = sorted(test_files())[options.quarter - 1::4]
+            chosen = {test for test in chosen if file_of(test) in files}
         self.tests = [test for test in self.known if test in chosen]
 
     def named(self, names: list[str], source: str) -> set[str]:
