@@ -144,6 +144,14 @@ class Departures(RequestsCase):
             self.deploy(cluster)
             node = cluster.nodes[0]
             ip, _, port = node.door.rpartition(":")
+
+            def half_close(_: int) -> bytes:
+                with socket.create_connection((ip, int(port)), PATIENCE) as hasty:
+                    hasty.sendall(b"GET /200 HTTP/1.1\r\nHost: shop.test\r\n\r\n")
+                    hasty.shutdown(socket.SHUT_WR)
+                    return hasty.recv(4096)[:12]
+            with ThreadPoolExecutor(3) as clients:  # A busy door reads a request together with its end.
+                self.assertEqual(set(clients.map(half_close, range(300))), {b"HTTP/1.1 200"})
             with socket.create_connection((ip, int(port)), PATIENCE, ("127.76.10.99", 0)) as client:
                 client.sendall(b"GET /late/stays HTTP/1.1\r\nHost: shop.test\r\n\r\n")
                 client.shutdown(socket.SHUT_WR)

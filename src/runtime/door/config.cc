@@ -351,9 +351,9 @@ void RenderUpper(std::string& out, const std::string& name, bool http2) {
 }
 
 // The floor of the replicas. The rules of overload control come last, since most requests and answers skip them.
+// Clients of this box's door may enter here directly, so `option abortonclose` would cancel those that half-close.
 void RenderLower(std::string& out, const DoorService& service, const DoorConfig& config) {
   out += fmt::format(R"(  balance leastconn
-  option abortonclose
   retry-on conn-failure empty-response junk-response
   http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
   errorfile 503 {}
