@@ -2,11 +2,9 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 
-#include "base/text.h"
 #include "core/control/queue_room.h"
 #include "runtime/door/access_log.h"
 #include "runtime/door/admission.h"
@@ -21,6 +19,7 @@
 #include "runtime/door/pages.h"
 #include "runtime/door/ramps.h"
 #include "runtime/door/ranks.h"
+#include "runtime/door/rendered.h"
 #include "runtime/door/replica_options.h"
 #include "runtime/door/request_log.h"
 #include "runtime/door/rules.h"
@@ -37,13 +36,10 @@ namespace hs {
 
 namespace {
 
-constexpr std::size_t kNameMax = 200;  // an ALPN name has at most 255 bytes
 // New connections that wait to be taken. A door that is short of CPU takes some hundreds a second, in turn: behind more than
 // these, each client has given up before it is served, and nobody is, for as long as the load lasts.
 constexpr int kWaiting = 1024;
 constexpr int kWaitingInbound = 256;  // doors wait for DoorConfig::connect_timeout
-constexpr std::string_view kServerLine = "  server ";
-constexpr std::string_view kBindLine = "  bind ";
 // Connections of plain TCP may be silent for weeks: whether the other end still lives is asked by the kernel.
 constexpr std::string_view kClientAlive =
     "  option clitcpka\n  clitcpka-idle 60s\n  clitcpka-intvl 10s\n  clitcpka-cnt 6\n";
@@ -52,11 +48,6 @@ constexpr std::string_view kServerAlive =
 
 bool HasTcp(const DoorService& service) {
   return std::ranges::any_of(service.ports, [](const PublishedPort& port) { return !port.http; });
-}
-
-std::string BindText(const Endpoint& endpoint) {
-  return endpoint.ip.IsV4() ? fmt::format("ipv4@{}", endpoint.ToString())
-                            : fmt::format("ipv6@{}", endpoint.ToString());
 }
 
 std::string Milliseconds(std::int64_t ms) { return fmt::format("{}ms", ms); }
@@ -312,7 +303,7 @@ void RenderBudget(std::string& out) {
   out += fmt::format(
       "backend {}\n  stick-table type string len {} size 10k expire 1h store "
       "http_req_cnt,http_fail_cnt,conn_cur,http_req_rate(1s),gpc0,gpc0_rate(1s),gpc1,gpc1_rate(1s)\n\n",
-      kBudgetTable, kNameMax);
+      kBudgetTable, kDoorNameMax);
 }
 
 void RenderServers(std::string& out, const Backends& backends, const std::string& backend,
@@ -417,17 +408,6 @@ void RenderBackends(std::string& out, const DoorService& service, bool shares, c
 
 }  // namespace
 
-std::optional<Endpoint> OtherFamily(const Endpoint& endpoint) {
-  if (!endpoint.ip.IsUnspecified()) return std::nullopt;
-  return Endpoint{endpoint.ip.IsV4() ? IpAddress{} : IpAddress::V4(0, 0, 0, 0), endpoint.port};
-}
-
-std::string ConfigPath(const DoorConfig& config) { return config.dir + "/haproxy.cfg"; }
-std::string RoutesPath(const DoorConfig& config) { return config.dir + "/routes.map"; }
-std::string RefusalPath(const DoorConfig& config) { return config.dir + "/refused.http"; }
-std::string RemovedPath(const DoorConfig& config) { return config.dir + "/removed.map"; }
-std::string BoxesPath(const DoorConfig& config) { return config.dir + "/boxes.map"; }
-std::string RoomsPath(const DoorConfig& config) { return config.dir + "/rooms.map"; }
 std::string RenderHeader(const DoorConfig& config, const std::string& name, std::string_view further) {
   const std::string socket = fmt::format("{}/{}.sock", config.dir, name);
   return fmt::format(
@@ -435,69 +415,6 @@ std::string RenderHeader(const DoorConfig& config, const std::string& name, std:
       "frontend with_{1}\n  mode tcp\n  bind unix@{4}{5}\n{6}\n",
       kHeaderBackend, name, kServerLine, EscapeWord(SeenByWorker(config, socket)), EscapeWord(socket),
       WorkersOnly(config), further);
-}
-
-std::string BindLines(const Endpoint& endpoint, std::set<Endpoint>& bound, std::string_view words) {
-  const std::string_view only = endpoint.ip.IsV4() ? "" : " v6only";
-  std::string lines = fmt::format("{}{}{}{}\n", kBindLine, BindText(endpoint), only, words);
-  const std::optional<Endpoint> other = OtherFamily(endpoint);
-  if (other && bound.insert(*other).second) lines += BindLines(*other, bound, words);
-  return lines;
-}
-
-std::string SeenByWorker(const DoorConfig& config, const std::string& path) {
-  return config.worker.uid == 0 ? path : path.substr(config.dir.size());
-}
-
-std::string RenderWorker(const DoorConfig& config) {
-  if (config.worker.uid == 0) return "";
-  return fmt::format("  uid {}\n  gid {}\n  chroot {}\n", config.worker.uid, config.worker.gid,
-                     EscapeWord(config.dir));
-}
-
-std::string RenderCurves() {
-  static const bool has_x25519 = [] {  // FIPS has none
-    EVP_PKEY_CTX* const found = EVP_PKEY_CTX_new_from_name(nullptr, "X25519", nullptr);
-    EVP_PKEY_CTX_free(found);
-    return found != nullptr;
-  }();
-  return fmt::format("  ssl-default-bind-curves {}P-256\n", has_x25519 ? "X25519:" : "");
-}
-
-std::string WorkersOnly(const DoorConfig& config) {
-  const std::string mode = " mode 600";
-  return config.worker.uid == 0 ? mode : fmt::format("{} uid {}", mode, config.worker.uid);
-}
-
-std::string InnerSocket(const DoorConfig& config, std::string_view name) {
-  return fmt::format("unix@{}",
-                     EscapeWord(SeenByWorker(config, fmt::format("{}/{}.sock", config.dir, name))));
-}
-
-std::string InnerBind(const DoorConfig& config, std::string_view name) {
-  return fmt::format("bind unix@{}{}", EscapeWord(fmt::format("{}/{}.sock", config.dir, name)),
-                     WorkersOnly(config));
-}
-
-std::string OwnSocketPath(const DoorConfig& config) { return config.dir + "/own.sock"; }
-std::string MasterSocketPath(const DoorConfig& config) { return config.dir + "/haproxy.sock"; }
-std::string PidPath(const DoorConfig& config) { return config.dir + "/haproxy.pid"; }
-std::string RequestLogPath(const DoorConfig& config) { return config.dir + "/requests.sock"; }
-
-bool IsSafeName(const std::string& name) {
-  return !name.empty() && name.size() <= kNameMax && std::ranges::all_of(name, [](unsigned char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' ||
-           c == '_' || c == '-';
-  });
-}
-
-std::string EscapeWord(const std::string& word) {
-  std::string out;
-  for (const char c : word) {
-    if (c == ' ' || c == '\\' || c == '"' || c == '\'' || c == '#' || c == ';') out += '\\';
-    if (static_cast<unsigned char>(c) >= ' ') out += c;
-  }
-  return out;
 }
 
 std::string RenderRefusal(std::string_view body) {
@@ -541,39 +458,6 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
   for (const DoorService* service : services)
     RenderBackends(out, *service, shares(service), backends, words, config);
   return out;
-}
-
-std::string ShapeOf(const std::string& rendered) {
-  std::string shape;
-  shape.reserve(rendered.size());
-  for (std::string_view rest = rendered; !rest.empty();) {
-    const std::string_view line = TakeUpTo(rest, '\n');
-    if (!line.starts_with(kServerLine)) shape.append(line).push_back('\n');
-  }
-  return shape;
-}
-
-std::set<Endpoint> BindsOf(const std::string& rendered) {
-  std::set<Endpoint> binds;
-  for (std::string_view rest = rendered; !rest.empty();) {
-    const std::string_view line = TakeUpTo(rest, '\n');
-    if (!line.starts_with(kBindLine)) continue;
-    std::string text(line.substr(line.find('@') + 1));
-    text = text.substr(0, text.find(' '));
-    if (const Result<Endpoint> endpoint = Endpoint::Parse(text)) binds.insert(*endpoint);
-  }
-  return binds;
-}
-
-std::set<std::string> BackendNamesOf(const std::string& rendered) {
-  constexpr std::string_view kBackendLine = "backend ";
-  std::set<std::string> names;
-  for (std::string_view rest = rendered; !rest.empty();) {
-    const std::string_view line = TakeUpTo(rest, '\n');
-    if (line.starts_with(kBackendLine))
-      names.emplace(line.substr(0, line.find(" from ")).substr(kBackendLine.size()));
-  }
-  return names;
 }
 
 }  // namespace hs

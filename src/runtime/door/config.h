@@ -123,12 +123,12 @@ std::string InnerBind(const DoorConfig& config, std::string_view name);
 std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const DoorPorts& ports,
                          const std::set<Endpoint>& taken = {});
 
-// A configuration without its servers.
-std::string ShapeOf(const std::string& rendered);
-
 // Every address of a box has two families, which are bound one by one: the same port of the other one. None for
 // a single address.
 std::optional<Endpoint> OtherFamily(const Endpoint& endpoint);
+
+// The address as a bind line names it.
+std::string BindText(const Endpoint& endpoint);
 
 // The lines for a place that `bound` has, also with the same port of the other family, unless `bound` has that already:
 // some other program may have it. `words` follow each address.
@@ -138,12 +138,6 @@ std::string BindLines(const Endpoint& endpoint, std::set<Endpoint>& bound, std::
 // this process, which takes it for the connection's first bytes, so it crosses boxes inside of the connection.
 // `further`: the lines of that frontend.
 std::string RenderHeader(const DoorConfig& config, const std::string& name, std::string_view further);
-
-// Endpoints that a configuration binds, as written by RenderConfig.
-std::set<Endpoint> BindsOf(const std::string& rendered);
-
-// Backends of a configuration; HAProxy does not list the ones without a server.
-std::set<std::string> BackendNamesOf(const std::string& rendered);
 
 // Services whose names can be in a configuration.
 std::vector<const DoorService*> Usable(const DoorTable& table);
@@ -181,6 +175,7 @@ std::string RenderRefusal(
 // A word of a configuration line or of a run-time command: blanks, quotes and the like are escaped.
 std::string EscapeWord(const std::string& word);
 
+inline constexpr std::size_t kDoorNameMax = 200;  // an ALPN name has at most 255 bytes
 // Letters, digits, '.', '_' and '-': nothing that could end a word or a line.
 bool IsSafeName(const std::string& name);
 

@@ -13,6 +13,7 @@
 #include "runtime/door/door_impl.h"
 #include "runtime/door/files.h"
 #include "runtime/door/forwarding.h"
+#include "runtime/door/rendered.h"
 #include "runtime/door/sessions.h"
 #include "runtime/door/versions.h"
 #include "runtime/door/waiting.h"

@@ -11,6 +11,7 @@
 #include "runtime/door/door_impl.h"
 #include "runtime/door/ending.h"
 #include "runtime/door/files.h"
+#include "runtime/door/rendered.h"
 #include "runtime/door/starting.h"
 #include "runtime/os/files.h"
 #include "runtime/os/spawn.h"

@@ -18,6 +18,7 @@
 #include <sstream>
 
 #include "base/text.h"
+#include "runtime/door/rendered.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
 #include "runtime/os/unix_socket.h"

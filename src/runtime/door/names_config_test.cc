@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "runtime/door/connection_log.h"
+#include "runtime/door/rendered.h"
 
 namespace hs {
 namespace {

@@ -21,6 +21,7 @@
 #include "runtime/door/control.h"
 #include "runtime/door/ending.h"
 #include "runtime/door/files.h"
+#include "runtime/door/rendered.h"
 #include "runtime/door/server_counts.h"
 #include "runtime/door/starting.h"
 #include "runtime/door/waiting.h"

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "runtime/door/rendered.h"
 #include "runtime/network/ipv6.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/os/files.h"
