@@ -33,8 +33,10 @@ Proportion BadOf(const AnswerHistory& history, const OutlierEvidence& terms, Tim
 std::size_t SlowClassAmong(const OutlierCase& of, Time from) {
   AnswerCounts usual, recent;
   for (const AnswerHistory* peer : of.peers) {
+    const AnswerCounts counts = peer->Sum(from);
+    if (!ShowsSpeed(counts)) continue;
     AddTo(usual, peer->Sum(of.now - kAnswersExact));
-    AddTo(recent, peer->Sum(from));
+    AddTo(recent, counts);
   }
   const std::size_t slow = std::max(SlowClass(usual, of.policy), SlowClass(recent, of.policy));
   return slow < kTimeClasses ? slow : 0;
@@ -116,6 +118,7 @@ std::optional<OutlierEvidence> FindErrorRun(const OutlierCase& of, Time since) {
 Proportion PeersSince(const OutlierCase& of, const OutlierEvidence& evidence, Time from) {
   Proportion sum;
   for (const AnswerHistory* peer : of.peers) {
+    if (evidence.symptom == Symptom::kSlow && !ShowsSpeed(peer->Sum(from))) continue;
     const Proportion one = BadOf(*peer, evidence, from);
     sum = {sum.bad + one.bad, sum.all + one.all};
   }

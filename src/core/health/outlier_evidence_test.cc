@@ -39,6 +39,15 @@ struct ThreeReplicas {
   }
 };
 
+TEST(OutlierEvidence, PeersThatFailQuicklyMakeNoReplicaSlow) {
+  for (const bool peers_fail : {false, true}) {
+    ThreeReplicas three;
+    three.Run(2min, Answered(20, 0, 20ms), Answered(20, 0, 20ms));
+    three.Run(3s, Answered(20, 0, 1500ms), Answered(20, peers_fail ? 20 : 0, 20ms));
+    EXPECT_EQ(three.IsOutlier(), !peers_fail);
+  }
+}
+
 TEST(OutlierEvidence, ErrorsCountByComparison) {
   struct Row {
     AnswerCounts own, peer;

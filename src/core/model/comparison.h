@@ -34,6 +34,8 @@ double ChanceOfWorse(Proportion suspect, Proportion reference);
 void AddTo(AnswerCounts& sum, const AnswerCounts& part);
 
 inline Proportion ErrorsOf(const AnswerCounts& counts) { return {counts.errors, counts.requests}; }
+// Errors are often quick, so the times of answers with many of them are no measure for others.
+inline bool ShowsSpeed(const AnswerCounts& counts) { return ErrorsOf(counts).share() <= 0.25; }
 // Returns the share of slow requests among the timed and abandoned ones. A request is slow if it was
 // abandoned, or is in latency bucket `from` or above.
 Proportion SlowOf(const AnswerCounts& counts, std::size_t from);

@@ -52,7 +52,7 @@ void SideBySide::CompareTimes(const VersionScene& scene, std::size_t old_slow_cl
   if (first == nullptr) return;
   const Time recent = std::max(from_, scene.now - kSlowSpan);
   const AnswerCounts old = OldAnswers(scene, recent);
-  if (ErrorsOf(old).share() > 0.25) return;  // errors are quick
+  if (!ShowsSpeed(old)) return;
   const std::size_t slow_class = old.requests > 0 ? SlowClass(old, spec.outliers) : old_slow_class;
   if (slow_class >= kTimeClasses) return;
   // Requests that still wait count as slow, or a version that never answers would not be judged.

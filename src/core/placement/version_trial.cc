@@ -95,7 +95,7 @@ SpecHash VersionReplaced(const VersionScene& scene) {
 WatchedVersion RecordOf(const VersionScene& scene, SpecHash old) {
   const AnswerCounts counts = scene.answers.Sum(old, scene.now - kAnswersKept);
   const AnswerCounts recent = scene.answers.Sum(old, scene.now - kRateSpan);
-  const bool quick_errors = ErrorsOf(counts).share() > 0.25 || ErrorsOf(recent).share() > 0.25;
+  const bool quick_errors = !ShowsSpeed(counts) || !ShowsSpeed(recent);
   const std::size_t slow_class = quick_errors ? kTimeClasses : SlowClass(counts, scene.service.spec.outliers);
   WatchedVersion note{.version = scene.service.hash,
                       .before = old,
