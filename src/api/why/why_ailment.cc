@@ -16,6 +16,7 @@ namespace {
 // Below these nobody has to look at requests that are lost.
 constexpr double kLostLeast = 0.5;  // a second
 constexpr double kLostShare = 0.01;
+constexpr double kLeftShare = 0.1;
 constexpr std::uint32_t kRestartsMany = 3;
 constexpr WallMs kLately = 10 * 60 * 1000;
 
@@ -71,11 +72,24 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
                    .advice = {},
                    .code = ReasonCode::kLosesRequests};
   }
-  if (many(load.refused_s)) {
-    std::string cause = fmt::format(
-        "{} refuses {:.1f} of {:.1f} requests/s: that is more traffic in total than its {} can handle",
-        service.spec.name, load.refused_s, asked_s,
-        CountText(CountService(view, service).healthy, "replica"));
+  const std::string replicas = CountText(CountService(view, service).healthy, "replica");
+  if (many(load.refused_s) && load.completions_s == 0 && load.in_flight > 0) {
+    return Finding{
+        .cause = fmt::format("{} refuses {:.1f} of {:.1f} requests/s, and its {} answered none in the "
+                             "last second: the app may hang, or wait for something that it calls",
+                             service.spec.name, load.refused_s, asked_s, replicas),
+        .advice = {"homeostat logs " + service.spec.name + "  shows its logs"},
+        .code = ReasonCode::kLosesRequests};
+  }
+  // Without a queue, the clients may be leaving long polls.
+  const bool is_left = load.queued > 0 && load.abandoned_s >= std::max(kLostLeast, kLeftShare * asked_s);
+  if (many(load.refused_s) || is_left) {
+    std::string cause = many(load.refused_s)
+                            ? fmt::format("{} refuses {:.1f} of {:.1f} requests/s", service.spec.name,
+                                          load.refused_s, asked_s)
+                            : fmt::format("the clients of {:.1f} requests/s to {} leave before their answer",
+                                          load.abandoned_s, service.spec.name);
+    cause += fmt::format(": that is more traffic in total than its {} can handle", replicas);
     if (IsHeldBack(service))
       cause += fmt::format("; x-scale.safety is {}, so replicas are added only for sustained load",
                            service.spec.scale->safety);

@@ -154,6 +154,17 @@ TEST(Why, AServiceThatLosesRequestsIsNotAsAsked) {
   EXPECT_EQ(CauseOf(view, "web").find("30.0 of 30.0 requests/s"), 0U) << "they arrived a second earlier";
 }
 
+TEST(Why, AHangIsNotCalledTrafficAndClientsThatLeaveAQueueAreNamed) {
+  auto view = TestView();
+  ServiceLoad& load = view.service_loads["web"];
+  load = {.service = "web", .arrivals_s = 2, .refused_s = 2, .in_flight = 20};
+  EXPECT_TRUE(CauseOf(view, "web").contains("its 2 replicas answered none")) << CauseOf(view, "web");
+  load = {.service = "web", .arrivals_s = 15, .completions_s = 15, .abandoned_s = 6};
+  EXPECT_TRUE(CauseOf(view, "web").contains("desired state")) << "They may leave long polls.";
+  load.queued = 5;
+  EXPECT_TRUE(CauseOf(view, "web").contains("6.0 requests/s to web leave before")) << CauseOf(view, "web");
+}
+
 TEST(Why, AReplicaThatEndsAgainAndAgainIsToldWhileItIsHealthyInBetween) {
   auto view = TestView();
   view.wall_ms = 1'700'000'060'000;
