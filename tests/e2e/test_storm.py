@@ -81,6 +81,17 @@ class Storm(ClusterCase):
         self.assertGreater(sum(second["first_try"] for second in during), 0.85 * sum(second["arrived"] for second in during))
 
     @long_only
+    def test_some_seconds_of_quick_answers_do_not_end_the_protection(self):
+        doors = self.routed_doors()
+        for upset in ("fail", "cache"):
+            with self.subTest(upset):
+                visitors = self.visitors(doors, "4:12", f"{5 * CAPACITY}:30")
+                time.sleep(17)
+                self.cluster.wait(lambda: get(doors[0], f"/{upset}/5")[0] == 200, PATIENCE, "the app is upset")
+                seconds = self.seconds_of(visitors)
+                self.assertGreater(sum(second["served"] for second in seconds[29:42]), 0.7 * CAPACITY * 13, seconds)
+
+    @long_only
     def test_a_box_that_never_had_the_replica_knows_its_long_polls(self):
         """Unknown long polls are let in after 1.5 s, and known ones at once."""
         first, second = self.cluster.nodes

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdlib>
 #include <deque>
 #include <functional>
 #include <map>
@@ -17,6 +18,12 @@
 
 namespace hs {
 
+// HS_SEEDS=50 tries more.
+inline std::uint64_t ModelSeeds() {
+  const char* asked = std::getenv("HS_SEEDS");
+  return asked == nullptr ? 1 : std::strtoull(asked, nullptr, 10);
+}
+
 class ModelledSite {
  public:
   struct Path {
@@ -27,6 +34,7 @@ class ModelledSite {
     bool stream = false;  // It stays open after its answer.
     bool headers_first = false;
     bool repeats = false;  // Its client asks again after each answer.
+    bool fails = false;    // Its answer has status 500.
   };
   struct Seen {
     double visits = 0;  // that came
@@ -50,7 +58,11 @@ class ModelledSite {
   Path page{"1", 0.2};
   Path asset{"2", 0.001, false};
   int assets = 0;
-  bool computes = false;  // The workers are processors, which all requests inside take in turns.
+  bool computes = false;   // The workers are processors, which all requests inside take in turns.
+  bool is_unfair = false;  // A free worker takes any waiting request, and often the newest.
+  Path other_page{};       // takes the place of this share of the pages
+  double other_share = 0;
+  double slowed = 1;                       // Work that begins now takes this many times as long.
   double timed_page = 0, timed_usual = 0;  // what a published port says
   bool each_page_is_new = false;
   double visitors = 0;  // a second
@@ -59,7 +71,7 @@ class ModelledSite {
 
   explicit ModelledSite(std::uint64_t seed = 1) : random_(seed) {
     AddReplica(0);
-    MeasureCpu();
+    MeasureSecond();
   }
   // These are of the first box.
   RequestKinds& kinds() { return boxes_.front().limiter.kinds(); }
@@ -84,6 +96,10 @@ class ModelledSite {
     stalled_until_ = now + seconds;
     At(stalled_until_, [] {});
   }
+  // The door repeats the waiting requests at a new process.
+  void Restart() {
+    for (Request& request : backlog_) request.admitted = now;
+  }
   // These pages reach the workers without passing the door, as they do before a port overflows.
   void Bypass(std::size_t pages) {
     backlog_.insert(backlog_.end(), pages, {page});
@@ -98,7 +114,7 @@ class ModelledSite {
     for (double next = now + Draw(1 / visitors); std::min(next, events_.begin()->first) < end; Serve()) {
       if (next < events_.begin()->first) {
         now = std::exchange(next, next + Draw(1 / visitors));
-        Path path = page;
+        Path path = other_share > 0 && random_.Unit() < other_share ? other_page : page;
         if (each_page_is_new) path.kind = std::to_string(10 + visits_.size());
         ++seen_.visits;
         Ask({path, NewVisit(1 + assets, true)});
@@ -188,13 +204,16 @@ class ModelledSite {
     seen_.inside_max = std::max(seen_.inside_max, static_cast<double>(backlog_.size()) + busy_);
     for (; !backlog_.empty() && busy_ < workers && now >= stalled_until_; backlog_.pop_front()) {
       ++busy_;
+      if (is_unfair)
+        std::swap(backlog_.front(),
+                  random_.Below(2) == 0 ? backlog_.back() : backlog_[random_.Below(backlog_.size())]);
       Begin(backlog_.front());
     }
   }
 
   void Begin(Request request) {
     if (request.left == 0)
-      request.left = request.path.random ? Draw(request.path.seconds) : request.path.seconds;
+      request.left = slowed * (request.path.random ? Draw(request.path.seconds) : request.path.seconds);
     const bool takes_turns = computes && request.path.needs_worker;
     const double turn = takes_turns ? std::min(request.left, 0.01) : request.left;
     if (takes_turns) cpu_seconds_ += turn;
@@ -206,9 +225,10 @@ class ModelledSite {
     });
   }
 
-  void MeasureCpu() {
-    At(now + 1, [this] { MeasureCpu(); });
+  void MeasureSecond() {
+    At(now + 1, [this] { MeasureSecond(); });
     cores_ = std::exchange(cpu_seconds_, 0);
+    departures_ = std::exchange(departed_, 0) / 2;  // The door misses many.
   }
 
   void Answer(const Request& request) {
@@ -220,12 +240,13 @@ class ModelledSite {
     path.stream ? ++tick.streams : --box.inside;
     const double took = path.headers_first ? 0 : now - request.admitted;
     if (path.headers_first) --box.bodies[path.kind];
+    if (path.fails) return tick.failed.Add({.count = 1, .took = took});
     ++(took < kPromptSeconds ? tick.prompt : tick.late);
-    if (took < kPromptSeconds) tick.seconds += took;
+    (took < kPromptSeconds ? tick.seconds : tick.late_seconds) += took;
     ++seen_.answered[path.kind];
     if (path.repeats) return Come(path, 1);
     Visit& visit = visits_[request.visit];
-    if (now - visit.began > patience) return;
+    if (now - visit.began > patience) return void(++departed_);
     if (--visit.missing == 0) {
       ++seen_.whole;
       seen_.times.push_back(now - visit.began);
@@ -243,6 +264,7 @@ class ModelledSite {
         tick.seconds += 0.1 * open->second;
     }
     box.tick.cores = cores_;
+    box.tick.departures = departures_;
     box.tick.timed = timed_usual;
     if (timed_page > 0) box.tick.kinds[page.kind].timed = timed_page;
     box.tick.inside = box.inside - streams;
@@ -266,7 +288,7 @@ class ModelledSite {
   std::string note_;
   std::deque<Request> backlog_;
   std::deque<Visit> visits_;
-  double stalled_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
+  double stalled_until_ = 0, cpu_seconds_ = 0, cores_ = 0, departed_ = 0, departures_ = 0;
   int busy_ = 0;
   std::uint64_t numbered_ = 0;
 };

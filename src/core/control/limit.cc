@@ -125,6 +125,9 @@ void ConcurrencyLimit::BeginOpening(double now) {
 
 void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   const AnswerTimes& answers = round_.answers;
+  // A slowdown that has ended would make every answer look timely.
+  if (latest_.count >= 4 && kGain * latest_.Stretch() < slowdown_)
+    slowdown_ = std::max(1.0, latest_.Stretch());
   const double stretch = std::max(latest_.Stretch(), answers.Stretch()) / slowdown_;
   const double asked = tick.inside + tick.queued, usual = slowdown_ * tick.usual;
   // The requests that the replicas have worked on in the last answer's time. Saturation stops the growth by itself.
@@ -134,7 +137,8 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   // Slow answers cannot raise the limit before the queue's deadline. No request is refused without a sign of saturation.
   const double last_moment = 0.75 * ToSeconds(kQueueDeadline);
   if (tick.answers.count > 0) keeps_up_ = round_.inside_seconds <= kGain * answers.normal;
-  if (now - flushed_at_ >= last_moment && tick.usual >= (keeps_up_ ? last_moment / kGrowth : last_moment)) {
+  if (!tick.has_refused && now - flushed_at_ >= last_moment &&
+      tick.usual >= (keeps_up_ ? last_moment / kGrowth : last_moment)) {
     raised = std::max(raised, asked);
     flushed_at_ = now;
   }

@@ -43,12 +43,6 @@ double ServedOf(ModelledSite& site, double seconds) {
   return site.Run(seconds).whole / seconds / site.Capacity();
 }
 
-// HS_SEEDS=50 tries more.
-std::uint64_t ModelSeeds() {
-  const char* asked = std::getenv("HS_SEEDS");
-  return asked == nullptr ? 1 : std::strtoull(asked, nullptr, 10);
-}
-
 TEST(ConcurrencyLimit, AStormIsServedAtCapacityFromItsFifthSecondAndIsOverAtOnce) {
   for (const ModelledApp& app : kModelledApps) {
     for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {

@@ -9,8 +9,8 @@
 // the replica if that is longer. For any other queue, the room is at least kRoomAtFirst.
 //
 // - The queue counts as standing after 200 ms without being empty, until it has been empty for 200 ms.
-// - A standing queue is cut only when it holds 0.8 to 2 s of work, and the limit is not about to rise. A service that answers nothing keeps
-//   kRoomAtFirst for 10 s: its first answers may not be due yet.
+// - A standing queue is cut only when it holds 0.8 to 2 s of work or its clients leave, and the limit is not about to rise.
+//   A service that answers nothing keeps kRoomAtFirst for 10 s: its first answers may not be due yet.
 // - The room is never below kRoomMin, so that a stalled service finds requests waiting when it recovers.
 // - While the room is short, HAProxy serves the newest first. Requests that came before the room shrank wait until the deadline, behind all others.
 //   They take none of the room: HAProxy counts those that came later (runtime/door/admission.h).
@@ -34,7 +34,8 @@ struct QueueTick {
   double queued = 0;  // requests in the queue now
   // The concurrency limit may still rise (ConcurrencyLimit::open).
   bool open = false;
-  double usual = 0;  // as LimitTick::usual
+  double usual = 0;       // as LimitTick::usual
+  double departures = 0;  // as KindsTick::departures
 };
 
 class QueueRoom {

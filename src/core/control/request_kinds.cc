@@ -20,6 +20,9 @@ constexpr double kPresumedAfter = 1.5;
 constexpr double kNewCrowd = 16;  // So many requests of a new kind may be long polls that connect at once.
 constexpr double kRefutingAnswers = 20;
 constexpr double kUsualMemory = 60;
+constexpr double kFormerMemory = 600;
+constexpr double kBusyLeast = 0.75;  // workers
+constexpr double kLateShare = 0.1;   // of a kind's answers, from which on it is not mostly work
 constexpr double kOpenMemory = 3600;
 constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
 
@@ -42,12 +45,17 @@ AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick
   if (were_late) answers = {};
   if (were_late || tick.late > 0) kind.late_at = now;
   if (answers.count > 0) kind.prompt_at = now;
-  if (tick.unavailable > 0) kind.unavailable_at = now;
+  if (tick.failed.count > 0) kind.failed_at = now;
   kind.latest.Scale(std::exp(-seconds / kStaysAfter));
   kind.latest.Add(answers);
   const double late = were_late ? tick.prompt + tick.late : tick.late;
   kind.flowing = kind.flowing * std::exp(-seconds / kFlowMemory) +
                  (2 * answers.took + kPromptSeconds * late) / kFlowMemory;
+  if (!IsContended()) {
+    const double fade = std::exp(-(answers.count + late) / (2 * kLearnedMax));
+    kind.calm_prompt = kind.calm_prompt * fade + answers.count;
+    kind.calm_late = kind.calm_late * fade + late;
+  }
   return answers;
 }
 
@@ -76,6 +84,30 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
   }
 }
 
+// A cache or a maintenance page makes a kind quick for a while. Full replicas have a busy worker, so the normal times are
+// too short if they add up to less.
+void RequestKinds::RestoreNormal(double seconds, const AnswerTimes& answers, Kind& kind) {
+  kind.former *= std::exp(-seconds / kFormerMemory);
+  if (kind.learned > kQuietInside) kind.former = std::max(kind.former, kind.normal);
+  const bool is_full = inside_before_ > kQuietInside || queued_at_ == looked_at_;
+  // Pages that share a processor give no answer for long.
+  const bool is_slow = answers.count > 0
+                           ? 1.5 * answers.took > kind.former * answers.count
+                           : looked_at_ - std::max(kind.prompt_at, kind.failed_at) > kind.former &&
+                                 kind.levels.Standing(looked_at_, kind.former) > 0;
+  if (!is_full || !is_slow || busy_ >= kBusyLeast || kind.normal >= kQuickShare * kind.former) return;
+  kind.normal = kind.former;
+  kind.latest = answers;
+  if (usual() < kind.normal) SetUsual(kind.normal);
+}
+
+bool RequestKinds::IsContended() const { return has_refused_ || looked_at_ - queued_at_ <= kStaysAfter; }
+
+bool RequestKinds::Kind::IsMostlyWork(double now) const {
+  return calm_prompt >= kQuietInside && std::max(normal, former) >= kQuickSeconds &&
+         now - first_at > 2 * kStaysAfter && calm_late <= kLateShare * calm_prompt;
+}
+
 double RequestKinds::Kind::Stayed(double now, double seconds) const {
   return levels.Standing(now, seconds) - flowing;
 }
@@ -101,7 +133,8 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
                               Kind& kind) const {
   const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
   const bool is_overtaken = stays && prompt.took < prompt.count * kPromptSeconds / 4;
-  kind.overtaken = kind.overtaken || is_overtaken;
+  // Not every app serves its backlog in order.
+  kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork(now)));
   // A role is refuted only when its requests have had the time to stay.
   if (stays || kind.role == Role::kWork) kind.stayed_at = now;
   kind.refuting = now - kind.stayed_at < 2 * kStaysAfter ? 0 : kind.refuting + prompt.count;
@@ -131,13 +164,14 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
 
 void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick, double prompt,
                                Kind& kind) const {
-  if (kind.role != Role::kWork) {
-    kind.usual_open *= std::exp(-seconds / kOpenMemory * (tick.open > 0));
-    if (now - queued_at_ > kStaysAfter)
-      kind.usual_open = std::max(kind.usual_open, kind.levels.Standing(now, kStaysAfter));
+  const bool lasts = kind.role != Role::kWork, is_work = !lasts || kind.IsMostlyWork(now);
+  const bool is_answered = now - kind.prompt_at < std::max(1.0, kGain * kind.normal);
+  if (lasts) kind.usual_open *= std::exp(-seconds / kOpenMemory * (tick.open > 0));
+  if (lasts && (is_work ? is_answered && !IsContended() : now - queued_at_ > kStaysAfter))
+    kind.usual_open = std::max(kind.usual_open, kind.levels.Standing(now, kStaysAfter));
+  if (lasts && (!is_work || (is_answered && !IsContended()))) {
     const double usual =
         std::max(UsualPlaces(kind.usual_open), kStayedGrowth * kind.Stayed(now, kStaysAfter));
-    const bool is_answered = now - kind.prompt_at < std::max(1.0, kGain * kind.normal);
     const double passed = now - worked_at_ < kStaysAfter ? kind.levels.Standing(now, kStuckAfter) : 0;
     kind.places = std::min(
         tick.open, is_answered ? std::max(usual, kind.places - prompt) : usual + kPresumedMax + passed);
@@ -147,9 +181,10 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
   // A kind that hangs must not keep the others out. Its requests get places one by one, and few new ones follow them.
   const double pause = kStalledTimes * std::max(kind.normal, kQuickSeconds / 4);
   const double wait = std::max(kStuckAfter, pause);
-  const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.unavailable_at});
+  const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.failed_at});
   const double stuck = kind.learned > 0 ? std::clamp(kind.Stayed(now, wait), 0.0, kPresumedMax) : 0;
   kind.places = std::min(stuck, kind.places + (silence >= wait ? seconds / pause : 0));
+  if (lasts) kind.places = std::max(kind.places, std::min(tick.open, UsualPlaces(kind.usual_open)));
   const double deadline = std::max(ToSeconds(kQueueDeadline), wait);
   kind.stalled = stuck > 0 && silence >= deadline && kind.levels.Standing(now, deadline) > 0 &&
                  (kind.stalled || queued_at_ == now);
@@ -183,7 +218,7 @@ void RequestKinds::EstimateInside(double now, const KindsTick& tick) {
   double unplaced = 0;
   for (auto& [name, kind] : kinds_) {
     const KindTick of = measured(name);
-    kind.inside = std::clamp(kind.inside - of.prompt - of.late - of.unavailable, 0.0, of.open);
+    kind.inside = std::clamp(kind.inside - of.prompt - of.late - of.failed.count, 0.0, of.open);
     unplaced += of.open - kind.inside;
   }
   double unnamed = tick.inside;
@@ -199,10 +234,16 @@ void RequestKinds::EstimateInside(double now, const KindsTick& tick) {
 // Returns the prompt and late answers of the requests that had no place of their own, with their normal time.
 AnswerTimes RequestKinds::WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const {
   if (kind.role != Role::kWork && kind.places >= tick.open) return {};
-  prompt.Add({.count = tick.late, .took = tick.late * kPromptSeconds});
+  // The time of a long poll is no wait.
+  const double late_seconds = kind.role == Role::kWork ? tick.late_seconds : 0;
+  prompt.Add({.count = tick.late, .took = std::max(late_seconds, tick.late * kPromptSeconds)});
   // A new path that is late in an overload must not raise the limit.
   const double unknown = looked_at_ - queued_at_ < 1 && usual() >= kQuickSeconds ? usual() : kPromptSeconds;
   prompt.normal = prompt.count * (kind.learned > 0 ? kind.normal : unknown);
+  // A failure says nothing about the normal time, and was no more work than it took.
+  const double failed_normal =
+      std::min(tick.failed.took, tick.failed.count * (kind.learned > 0 ? kind.normal : unknown));
+  prompt.Add({tick.failed.count, failed_normal, tick.failed.took});
   if (kind.role != Role::kWork) prompt.Scale(1 - kind.places / tick.open);
   return prompt;
 }
@@ -255,13 +296,14 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
     const AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
     if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
+    RestoreNormal(seconds, answers, kind);
     ChooseRole(now, answers, presumed_after, kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);
 
     const AnswerTimes work = WorkAmong(answers, measured, kind);
     share.answers.Add(work);
     if (work.count > 0) normal_squares += work.normal * work.normal / work.count;
-    if (kind.role == Role::kWork) slowest = std::max(slowest, kind.normal);
+    if (kind.role == Role::kWork || kind.IsMostlyWork(now)) slowest = std::max(slowest, kind.normal);
     if (kind.stalled) queued_at_ = now;  // Its requests are refused instead.
     AddOpenRequests(now, name, measured, kind, share);
     // The queue behind a new kind that may be about to get places is no backlog.
@@ -281,6 +323,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   if (slowest > 0 && usual() > slowest) normal_squares_ = normal_sum_ * slowest;
   first_work_at_ = usual() < kQuickSeconds ? 1e18 : std::min(first_work_at_, now);
   pace_ = pace_ * std::exp(-seconds) + share.answers.count;
+  busy_ = busy_ * std::exp(-seconds) + share.answers.normal;
   share.plain = pace_ >= kPlainPace && usual() < kPlainSeconds && share.places == 0 && !waiting;
   was_plain_ = share.plain;
   inside_before_ = tick.inside - share.places;

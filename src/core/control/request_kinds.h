@@ -4,10 +4,12 @@
 // docs/internals/CONTROL.md, "Kinds of requests", has the rules.
 //
 // Invariants:
-//  1. A normal time rises only while no request waits. An overload never becomes the norm.
+//  1. While requests wait, a normal time rises only back to a value that it has lately had. An overload never becomes the norm,
+//     and neither does a failure.
 //  2. Only the replicas' answers and the elapsed time decide. A kind that lasts and is answered promptly all the same
 //     keeps only its usual number of places, so no header or path escapes the limit.
-//  3. At most kRequestKindsMax kinds are remembered, beside those with open requests.
+//  3. What calm has shown to be mostly work gets no places for a backlog of its own.
+//  4. At most kRequestKindsMax kinds are remembered, beside those with open requests.
 //
 // Pure. It sees only counts, never single requests.
 #pragma once
@@ -42,7 +44,9 @@ struct KindTick {
   double prompt = 0;   // prompt answers. One of unknown length counts when it ends.
   double seconds = 0;  // the time that prompt answers have taken, or are taking
   double late = 0;
-  double unavailable = 0;  // answers with status 502 to 504, which are among neither of the others
+  double late_seconds = 0;
+  AnswerTimes
+      failed{};      // answers with status 5xx, which are among neither of the others; without a normal time
   double timed = 0;  // the seconds that a published port has seen such a request take in calm; 0: unknown
 };
 
@@ -51,8 +55,9 @@ struct KindsTick {
   double untimed = 0;  // answers of a few milliseconds, whose kind was not measured
   double inside = 0;   // requests in the replicas now, without streams
   double queued = 0;
-  double timed = 0;  // as KindTick::timed, for the port's usual request
-  double cores = 0;  // that the replicas have used in the last second
+  double timed = 0;       // as KindTick::timed, for the port's usual request
+  double cores = 0;       // that the replicas have used in the last second
+  double departures = 0;  // clients that this box's door saw leave before their answer, in the last second
 
   bool Computes() const { return cores >= 0.05; }
 };
@@ -100,6 +105,8 @@ class RequestKinds {
     Role role = Role::kWork;
     double normal = 0;   // seconds
     double learned = 0;  // The number of answers behind `normal`, up to a bound. 0: `normal` is unknown.
+    double former = 0;   // the highest `normal` of the last minutes
+    double calm_prompt = 0, calm_late = 0;  // about its last 64 answers outside an overload
     double usual_open = 0;
     double inside = 0;  // an estimate of its requests in the replicas
     double streams = 0;
@@ -118,10 +125,12 @@ class RequestKinds {
     double prompt_at = -1e9;
     double late_at = -1e9;
     double streamed_at = -1e9;  // when most of its answers last became streams
-    double unavailable_at = -1e9;
+    double failed_at = -1e9;
 
     // Returns how many requests have been open for so long, at least.
     double Stayed(double now, double seconds) const;
+    // Returns whether calm has shown that nearly all its requests are work. A backlog of those looks like long polls.
+    bool IsMostlyWork(double now) const;
   };
 
   static constexpr double kQuietInside =
@@ -134,6 +143,8 @@ class RequestKinds {
   AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
   void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
                    Kind& kind) const;
+  void RestoreNormal(double seconds, const AnswerTimes& answers, Kind& kind);
+  bool IsContended() const;
   void ChooseRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
@@ -151,6 +162,7 @@ class RequestKinds {
   // Decaying sums over answers, of the normal time and of its square.
   double normal_sum_ = 0, normal_squares_ = 0;
   double pace_ = 0;     // answers a second
+  double busy_ = 0;     // the normal times of a second's answers
   double stretch_ = 1;  // of the last look with answers
   double inside_before_ = 0;
   OpenLevels unnamed_;  // the requests inside that came while the service was plain

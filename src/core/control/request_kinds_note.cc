@@ -42,13 +42,14 @@ void RequestKinds::Adopt(std::string_view text) {
     if (!IsKindName(words[0]) || kinds_.size() >= kRequestKindsMax) continue;
     Kind& kind = kinds_[std::string(words[0])];
     if (usual_open >= 0) {
+      if (kind.role == Role::kWork) kind.calm_late = std::max(kind.calm_late, kQuietInside);
       kind.role = std::max(kind.role, Role::kHolds);
       kind.usual_open = std::max(kind.usual_open, std::min<double>(usual_open, kLimitMax));
     }
     if (normal_us < 0 || kind.learned >= kQuietInside) continue;
     // A new version or another box may take another time, so a few answers outweigh this one.
     kind.normal = normal;
-    kind.learned = kQuietInside;
+    kind.learned = kind.calm_prompt = kQuietInside;
   }
 }
 

@@ -118,6 +118,14 @@ TEST(RequestKinds, TheQuickestAnswersOfABurstDoNotBecomeTheNorm) {
   EXPECT_LT(normal_after(300, 0.1, 30), 0.2) << "a version that is really quicker";
 }
 
+TEST(RequestKinds, QuickFailuresDoNotBecomeTheNorm) {
+  ModelledSite site;
+  CalmDown(site);
+  site.page = {.kind = site.page.kind, .seconds = 0.001, .fails = true};
+  site.Run(120);
+  EXPECT_NEAR(site.kinds().usual(), 0.2, 0.03);
+}
+
 TEST(RequestKinds, ABurstOfARareSlowKindIsLetIn) {
   ModelledSite site;
   const SitePath report{.kind = "8", .seconds = 3.5, .needs_worker = false};
@@ -240,10 +248,10 @@ TEST(RequestKinds, WorkUnderThePathOfALongPollOrAnAssetHasTheLimit) {
   }
 }
 
-TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
+void ExpectPollsBesideHandshakes(double handshake_seconds, int first_clients) {
   ModelledSite site;
   CalmDown(site);
-  const SitePath handshake{.kind = kPoll.kind, .seconds = 0.002, .needs_worker = false};
+  const SitePath handshake{.kind = kPoll.kind, .seconds = handshake_seconds, .needs_worker = false};
   const auto connect = [&](int clients, double pause) {
     double refused = 0;
     for (int i = 0; i < clients; ++i) {
@@ -254,10 +262,19 @@ TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
     }
     return refused;
   };
-  EXPECT_EQ(connect(20, 1) + connect(300, 0.1) + site.Run(30).Refused(), 0);
-  EXPECT_EQ(site.share().lasting, 320);
+  EXPECT_EQ(connect(first_clients, 1) + connect(300, 0.1) + site.Run(30).Refused(), 0);
+  EXPECT_EQ(site.share().lasting, first_clients + 300);
   EXPECT_EQ(site.share().overdue, 0);
   ExpectStormIsShed(site);
+}
+
+TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
+  for (const double seconds : {0.002, 0.04}) {
+    for (const int first_clients : {20, 60}) {
+      SCOPED_TRACE(fmt::format("{} s, {} clients first", seconds, first_clients));
+      ExpectPollsBesideHandshakes(seconds, first_clients);
+    }
+  }
 }
 
 TEST(RequestKinds, AnAppThatSendsItsHeadersBeforeItWorksIsStillProtected) {

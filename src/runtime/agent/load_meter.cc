@@ -7,6 +7,7 @@
 
 #include "api/load/loads.h"
 #include "api/record/history_answer.h"
+#include "core/control/request_kinds.h"
 #include "core/door/near_replicas.h"
 #include "core/model/sleep.h"
 #include "core/observation/load_table.h"
@@ -144,12 +145,12 @@ Result<void> LoadMeter::Open() {
     return std::move(sockets).value_or(std::vector<PeerClosedSocket>{});
   });
   if (auto opened = telemetry_.Open([this] { proxies_.door().LookAtLimits(); }); !opened) return opened;
-  proxies_.door().ReadCoresBy([this](const std::string& service) {
-    double cores = 0;
-    if (load_ == nullptr) return cores;
+  proxies_.door().AddMeasuresBy([this](const std::string& service, KindsTick& tick) {
+    if (load_ == nullptr) return;
     for (const ReplicaMeasure& replica : load_->replicas)
-      cores += replica.service == service ? replica.used_cores : 0;
-    return cores;
+      tick.cores += replica.service == service ? replica.used_cores : 0;
+    if (const auto found = departures_.find(service); found != departures_.end())
+      tick.departures = found->second;
   });
   for (const std::string& words : sense_.Missing()) Log("load: {}", words);
   return {};
@@ -217,6 +218,7 @@ void LoadMeter::Measure(Time now, const std::vector<RunningReplica>& running, Bu
     const DoorTotalsByService& totals = telemetry_.traffic().totals();
     if (doors && (!doors->empty() || door_totals_ == nullptr || door_totals_->size() != totals.size()))
       door_totals_ = std::make_shared<const DoorTotalsByService>(totals);
+    departures_.clear();
     if (doors) RecordRequests(*doors);
     if (has_rates && doors) TakeLoad(*doors, metrics, bus);
   };
@@ -255,9 +257,11 @@ void LoadMeter::RecordRequests(const std::vector<ServiceLoad>& doors) {
     return static_cast<std::uint32_t>(std::lround(per_s * telemetry_.traffic().interval_s()));
   };
   const WallMs now_ms = ClusterNow().wall_ms;
-  for (const ServiceLoad& load : doors)
+  for (const ServiceLoad& load : doors) {
     recorder_.AddRequests(now_ms, load.service, count(load.arrivals_s),
                           count(load.errors_s + load.refused_s));
+    if (load.abandoned_s > 0) departures_[load.service] = load.abandoned_s;
+  }
   for (const auto& [service, slow] : telemetry_.traffic().slow())
     recorder_.AddRequests(now_ms, service + std::string(record::kSlowSuffix), 0, slow);
 }

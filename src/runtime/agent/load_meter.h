@@ -53,7 +53,8 @@ class LoadMeter {
   std::shared_ptr<const LocalLoad> load_;                   // of the last second; null: none yet
   std::shared_ptr<const DoorTotalsByService> door_totals_;  // the same
   std::shared_ptr<const CallTotalsByPair> call_totals_;
-  std::unique_ptr<CallTelemetry> calls_;  // from the first Measure on
+  std::map<std::string, float> departures_;  // by service, as KindsTick::departures
+  std::unique_ptr<CallTelemetry> calls_;     // from the first Measure on
   DoorTelemetry telemetry_{box_.loop(), proxies_.door_config(), [] { return ReadClocks().mono; }};
 };
 

@@ -17,6 +17,7 @@ constexpr int kUncountedBytes = 16 << 10;  // sent at once, so it does not last
 constexpr int kUnauthorizedClasses = 100;  // is added to the class of an answer with status 401
 constexpr int kRepeatedClasses =
     200;  // and to that of a 404 that another replica has given before (versions.h)
+constexpr int kFailedClasses = 300;  // and to that of any other status 5xx
 
 constexpr double kAnswerClassRatio = 2.1544;
 // Bodies that begin and end within a longer time between two looks are not seen.
@@ -74,11 +75,12 @@ std::string RenderAnswerCounting() {
   http-response set-var-fmt(txn.answer) %b/%s/-%[var(txn.answer),field(3,/)] if {{ status 502:504 }}
   http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.answer),field(3,/),add({1})] if {{ status 401 }}
   http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.answer),field(3,/),add({2})] if {{ status 404 }} {{ var(txn.version) -m found }}
+  http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.answer),field(3,/),add({3})] if {{ status 500:501 505:599 }}
   http-response track-sc2 var(txn.answer),concat(s,txn.kind) table {0} if stream
   http-response track-sc2 var(txn.answer),concat(o,txn.kind) table {0} unless stream
   http-response sc-set-gpt0(2) sc2_get_gpt0,add(txn.took)
 )",
-                     kAnswersTable, kUnauthorizedClasses, kRepeatedClasses);
+                     kAnswersTable, kUnauthorizedClasses, kRepeatedClasses, kFailedClasses);
 }
 
 Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text) {
@@ -129,17 +131,20 @@ ReplicaLook AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now
     KindTick& kind = kinds.kinds[row.kind];
     (row.open_ended ? look.open_ended : look.streams) += open;
     if (!row.open_ended) kind.streams += open;
-    if (row.time_class < 0) {
-      kind.unavailable += answers;
+    const double took = (count.took_ms - was.took_ms) / 1000.0;
+    const bool has_failed = row.time_class < 0 || row.time_class >= kFailedClasses;
+    if (has_failed) {
+      kind.failed.Add({.count = answers, .took = took});
     } else if (is_late) {
       kind.late += answers;
+      kind.late_seconds += took;
     } else {
       kind.prompt += row.open_ended ? std::max(0.0, answers + static_cast<double>(was.open) - open) : answers;
-      kind.seconds += (count.took_ms - was.took_ms) / 1000.0;
+      kind.seconds += took;
       if (row.open_ended) kind.seconds += open * std::min(seconds, kLongLook);
     }
     if (answers == 0) continue;
-    if (row.time_class >= kUnauthorizedClasses)
+    if (row.time_class >= kUnauthorizedClasses && !has_failed)
       (row.time_class >= kRepeatedClasses ? look.repeated : look.unauthorized) += answers;
     if (row.time_class < 0) look.unavailable += answers;
     if (is_late && row.time_class > 0 && known.Lasts(row.kind)) {

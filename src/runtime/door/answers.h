@@ -30,8 +30,8 @@ std::string RenderUncountedAnswers();
 std::string RenderAnswerCounting();
 
 struct AnswerRow {
-  int time_class =
-      0;  // It is negated for status 502 to 504, raised by 100 for status 401, and by 200 for a repeated 404.
+  // It is negated for status 502 to 504. It is raised by 100 for status 401, by 200 for a repeated 404, and by 300 for any other 5xx.
+  int time_class = 0;
   bool open_ended = false;  // The body has no known length, so the replica may still be computing it.
   std::string kind = {};    // empty: not measured
   friend auto operator<=>(const AnswerRow&, const AnswerRow&) = default;

@@ -29,6 +29,17 @@ TEST(Answers, RowsTellWhatIsOpenAndHowQuicklyItWasAnswered) {
   EXPECT_EQ(kinds.kinds["77"].late, 1);
 }
 
+TEST(Answers, FailuresAreKeptApartFromThePromptAnswersOfTheirKind) {
+  KindsTick kinds;
+  const ReplicaAnswers rows{{{301, false, "7"}, {20, 0, 20}}, {{-10, false, "7"}, {1, 0, 2000}}};
+  const ReplicaLook look = AnswersSince({}, rows, 0.1, {}, kinds);
+  EXPECT_EQ(kinds.kinds["7"].prompt, 0);
+  EXPECT_EQ(kinds.kinds["7"].failed.count, 21);
+  EXPECT_DOUBLE_EQ(kinds.kinds["7"].failed.took, 2.02);
+  EXPECT_EQ(look.unavailable, 1);
+  EXPECT_EQ(look.repeated + look.unauthorized, 0);
+}
+
 TEST(Answers, ThoseThatTheTableLeavesOutWereQuick) {
   UncountedAnswers uncounted;
   const auto quick = [&](double counted, double answered) {

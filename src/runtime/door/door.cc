@@ -116,8 +116,8 @@ int HaproxyDoor::worker() const { return impl_->newest_worker; }
 
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
-void HaproxyDoor::ReadCoresBy(std::function<double(const std::string&)> read) {
-  impl_->limited->read_cores = std::move(read);
+void HaproxyDoor::AddMeasuresBy(std::function<void(const std::string&, KindsTick&)> add) {
+  impl_->limited->add_measures = std::move(add);
 }
 
 void HaproxyDoor::OnSamples(std::function<void(std::vector<ReplicaSample>)> take) {

@@ -33,6 +33,8 @@ class io_context;
 
 namespace hs {
 
+struct KindsTick;
+
 class WakeGate;
 
 class HaproxyDoor {
@@ -87,8 +89,8 @@ class HaproxyDoor {
   void KeepKinds(std::function<std::string(const std::string& service)> read,
                  std::function<void(const std::string& service, std::string text)> write);
 
-  // `read` returns the cores that a service's replicas on this box have used in the last second.
-  void ReadCoresBy(std::function<double(const std::string& service)> read);
+  // `add` sets what HAProxy does not count of a service: KindsTick::cores and KindsTick::departures.
+  void AddMeasuresBy(std::function<void(const std::string& service, KindsTick& tick)> add);
 
   WakeGate& gate();
 

@@ -105,8 +105,9 @@ std::vector<ReplicaSample> Limiter::TakeSamples(Time now) {
   return samples;
 }
 
-Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answer,
-                                               const std::function<double(const std::string&)>& read_cores) {
+Result<std::vector<std::string>> Limiter::Step(
+    Time now, const std::string& answer,
+    const std::function<void(const std::string&, KindsTick&)>& add_measures) {
   const Result<std::vector<ServerCount>> counts =
       ParseCounts(answer.substr(0, std::min(answer.find(kTableTitle), answer.find(kNoTable))));
   if (!counts) return std::unexpected(counts.error());
@@ -151,7 +152,7 @@ Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answ
       kind.open = std::max(0.0, row.open - kind.streams);
       if (row.timed_ms > 0) (IsTimeOfPath(row.timed_ms) ? kind.timed : tick.timed) = row.timed_ms / 1000.0;
     }
-    if (read_cores && tick.inside > 0) tick.cores = read_cores(backend.substr(kPrefix));
+    if (add_measures && tick.inside > 0) add_measures(backend.substr(kPrefix), tick);
     busy_ = busy_ || !tick.kinds.empty() || tick.untimed + tick.inside + tick.queued > 0;
     if (open_table) TellLimits(now, backend, service, commands);
   }

@@ -39,7 +39,7 @@ class Limiter {
   // configured lacks a table, and keeps its limits until its reload.
   Result<std::vector<std::string>> Step(
       Time now, const std::string& answer,
-      const std::function<double(const std::string& service)>& read_cores = {});
+      const std::function<void(const std::string& service, KindsTick& tick)>& add_measures = {});
 
   // Call this every few seconds, and before the first Step with the service. As RequestKinds::Exchange.
   std::optional<std::string> ExchangeKinds(Time now, const std::string& service, std::string_view stored);

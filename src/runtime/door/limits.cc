@@ -121,7 +121,7 @@ awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> s
       // A service that has only just come, or is going, has no counts: HAProxy says so in words, to be asked
       // again.
       Result<std::vector<std::string>> commands = Fail(Reaction::kRetryLater, "HAProxy does not answer");
-      if (!counts.empty() && !services->closed) commands = limiter.Step(now, counts, services->read_cores);
+      if (!counts.empty() && !services->closed) commands = limiter.Step(now, counts, services->add_measures);
       if (commands && !services->closed) {
         const bool told = co_await Tell(socket, *commands);
         if (!told) limiter.ForgetWhatWasTold();

@@ -16,6 +16,8 @@
 
 namespace hs {
 
+struct KindsTick;
+
 // Shared with the door, which changes it as its table changes.
 struct LimitedServices {
   std::vector<std::string> names;                              // of services with replicas here
@@ -26,7 +28,7 @@ struct LimitedServices {
   // These read and write the text of a service's KindsNote. Both may be empty.
   std::function<std::string(const std::string& service)> read_kinds;
   std::function<void(const std::string& service, std::string text)> write_kinds;
-  std::function<double(const std::string& service)> read_cores;  // may be empty
+  std::function<void(const std::string& service, KindsTick& tick)> add_measures;  // may be empty
 
   std::vector<std::string> added;  // local servers that were added since the last look
   int quick_looks = 0;             // This many looks follow at the pace of a busy box.

@@ -2,6 +2,7 @@
 
 /held says how many, /held/poll how many of a kind. Two workers share /work and /page.
 All requests of /compute share one processor, as those of PHP do.
+/fail/5 makes /page answer with status 500 at once for 5 s. /cache/5 does the same with status 200.
 """
 
 import asyncio
@@ -19,6 +20,7 @@ HEADS = {
 WORK_SECONDS = {"/work": 0.04, "/page": 0.1}
 held = {}
 workers = asyncio.Semaphore(2)
+upset = {"fail": 0.0, "cache": 0.0}  # until when
 
 
 async def serve(reader, writer):
@@ -30,7 +32,13 @@ async def serve(reader, writer):
             while await reader.read(4096):
                 pass
             return
-        if path in WORK_SECONDS:
+        word, _, seconds = path[1:].partition("/")
+        if word in upset:
+            upset[word] = time.monotonic() + float(seconds)
+        if path == "/page" and time.monotonic() < upset["fail"]:
+            writer.write(b"HTTP/1.1 500 Internal Server Error\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
+            return
+        if path in WORK_SECONDS and time.monotonic() >= upset["cache"]:
             async with workers:
                 await asyncio.sleep(WORK_SECONDS[path])
         for _ in range(60 if path.startswith("/compute") else 0):
