@@ -52,17 +52,19 @@ backend {}overflow
 
 // A port that answers HTTP waits up to 1 s for a connection's first bytes, since browsers open connections in advance.
 // The destination port of a connection that overflows is 1 more than its time in milliseconds (IsTimeOfPath).
+// No condition may read the payload to its end: HAProxy would wait out that second for more bytes.
 std::string RenderOverflowChoice(const std::string& service) {
   return fmt::format(R"raw(  unique-id-format {0}
   tcp-request inspect-delay 1s
   acl answers_http var(txn.usual) -m int gt 0
   acl has_method req.payload(0,3) -m str GET POS PUT HEA DEL OPT PAT
   acl asks var(txn.path) -m found
-  acl asks_asset 'req.payload(0,0),bytes(0,512),field(1,?),word(2," ")' -i -m end {6}
+  acl asks_asset var(txn.target) -i -m end {6}
   acl overflows var(txn.overflows) -m found
   tcp-request content track-sc1 str({0}) table ports
   tcp-request content set-var(txn.usual) sc1_get_gpt0
   tcp-request content set-var(txn.path) 'req.payload(0,0),bytes(0,128),field(1,?),word(1," ",2),regsub("[^/.]*[0-9][^/.]*","",g),concat(/{0}),crc32' if answers_http has_method
+  tcp-request content set-var(txn.target) 'req.payload(0,0),bytes(0,512),field(1,?),word(2," ")' if asks
   tcp-request content set-var(txn.period) date,div({1}),concat(/{0})
   tcp-request content set-var(txn.before) date,div({1}),sub(1),concat(/{0})
   tcp-request content set-var(txn.awaited) var(txn.period),table_gpt0(awaited)
@@ -89,7 +91,7 @@ std::string RenderOverflowWay() {
   return fmt::format("  use_backend {}overflow if overflows\n", kHeaderBackend);
 }
 
-// The usual time is that of pages and not of assets: it rises quickly and falls slowly. It is learned while few wait.
+// The usual time is that of pages and not of assets: it rises quickly and falls slowly. It is learned while few wait and none overflows.
 // Any answer in another protocol ends the protection, until the port answers HTTP again.
 std::string RenderFirstAnswers() {
   return fmt::format(R"(  acl counted var(txn.path) -m found
@@ -98,7 +100,7 @@ std::string RenderFirstAnswers() {
   tcp-response content sc-set-gpt0(2) sc2_get_gpt0,sub(1) if counted {{ sc2_get_gpt0 gt 0 }}
   tcp-response content sc-inc-gpc0(2) if counted is_http
   tcp-response content sc-set-gpt0(1) 0 if {{ var(txn.usual) -m int gt 0 }} !counted {{ var(txn.head) -m found }} !is_http
-  tcp-response content set-var(txn.took) date(0,ms),sub(txn.began),add({0}) if {{ var(txn.began) -m found }} is_http {{ var(txn.awaited) -m int le 2 }}
+  tcp-response content set-var(txn.took) date(0,ms),sub(txn.began),add({0}) if {{ var(txn.began) -m found }} is_http {{ var(txn.awaited) -m int le 2 }} {{ sc1_gpc0_rate eq 0 }}
   tcp-response content sc-set-gpt0(0) var(txn.took),div({1}),mul({1}) if counted teaches
   tcp-response content sc-set-gpt0(1) sc1_get_gpt0,add(txn.took),div(2) if teaches {{ sc1_get_gpt0,sub(txn.took) lt 0 }} {{ sc1_get_gpt0 gt 0 }}
   tcp-response content sc-set-gpt0(1) sc1_get_gpt0,mul(31),add(txn.took),div(32) if teaches {{ sc1_get_gpt0,sub(txn.took) gt 0 }}
