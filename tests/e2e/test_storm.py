@@ -65,6 +65,19 @@ class Storm(ClusterCase):
             self.cluster.wait(lambda: b"\r\nContent-Length: 1\r\n" in head(door), PATIENCE, "the app's own spelling")
         self.assert_survives(doors)
 
+    def test_a_published_port_holds_no_request_back_in_calm(self):
+        """The port waits up to 1 s for a connection's first bytes. Any page here takes less than that."""
+        self.deploy("ports: ['7650']")
+        door = self.cluster.nodes[0].door.rpartition(":")[0] + ":7650"
+        self.cluster.wait(lambda: get(door, "/slow")[0] == 200, PATIENCE, "the port answers")
+        for path in ("/slow", "/files/1.css", "/slow?" + "x" * 600):
+            seconds = []
+            for _ in range(3):
+                began = time.monotonic()
+                self.assertEqual(get(door, path)[0], 200)
+                seconds.append(time.monotonic() - began)
+            self.assertLess(min(seconds), 1, path)
+
     def test_a_new_page_whose_requests_share_a_processor_is_no_long_poll(self):
         doors = self.routed_doors()
         for _ in range(4):
@@ -79,6 +92,15 @@ class Storm(ClusterCase):
         during = self.seconds_of(ordinary)[CALM + 3:]
         self.assertGreater(sum(second["refused"] for second in self.seconds_of(flood)), 5 * CAPACITY * STORM)
         self.assertGreater(sum(second["first_try"] for second in during), 0.85 * sum(second["arrived"] for second in during))
+
+    @long_only
+    def test_a_storm_for_a_missing_file_that_the_app_renders_keeps_no_page_out(self):
+        doors = self.routed_doors()
+        ordinary = self.visitors(doors, "--patience", "5", "4:36")
+        self.visitors(doors, "--from", "127.76.53.1", "--page", "/files/404.css", "0:12", f"{5 * CAPACITY}:16")
+        seconds = self.seconds_of(ordinary)
+        self.assertGreater(sum(second["served"] for second in seconds[18:28]), 0, seconds)
+        self.assertEqual(*(sum(second[key] for second in seconds[31:]) for key in ("first_try", "arrived")), seconds)
 
     @long_only
     def test_some_seconds_of_quick_answers_do_not_end_the_protection(self):

@@ -65,7 +65,8 @@ class ModelledSite {
   double slowed = 1;                       // Work that begins now takes this many times as long.
   double timed_page = 0, timed_usual = 0;  // what a published port says
   bool each_page_is_new = false;
-  double visitors = 0;  // a second
+  double door_share = 1;  // of the visitors, who come through the door of a replica's box
+  double visitors = 0;    // a second
   double patience = 5;
   double now = 1;
 
@@ -165,10 +166,11 @@ class ModelledSite {
   // As runtime/door/admission.cc decides.
   void Ask(Request request, bool is_begun = false) {
     Box& box = *(request.box = &*std::ranges::min_element(boxes_, {}, &Box::Load));
+    ++counted_.arrivals;
     const auto& [of_replicas, room, share] = box.limits;
     const auto known = share.orders.find(request.path.kind);
     KindOrder order = known == share.orders.end() ? KindOrder{} : known->second;
-    order.ahead = order.ahead || request.path.kind.ends_with(kAssetMark);
+    order.ahead = order.ahead || (request.path.kind.ends_with(kAssetMark) && (is_begun || !order.is_work));
     KindTick& tick = box.tick.kinds[request.path.kind];
     const bool is_short = room < kRoomAtFirst;
     const std::size_t queued = box.queue.size();
@@ -228,7 +230,8 @@ class ModelledSite {
   void MeasureSecond() {
     At(now + 1, [this] { MeasureSecond(); });
     cores_ = std::exchange(cpu_seconds_, 0);
-    departures_ = std::exchange(departed_, 0) / 2;  // The door misses many.
+    door_ = {door_share * std::exchange(counted_.arrivals, 0),
+             door_share * std::exchange(counted_.departures, 0) / 2};  // The door misses many.
   }
 
   void Answer(const Request& request) {
@@ -246,7 +249,7 @@ class ModelledSite {
     ++seen_.answered[path.kind];
     if (path.repeats) return Come(path, 1);
     Visit& visit = visits_[request.visit];
-    if (now - visit.began > patience) return void(++departed_);
+    if (now - visit.began > patience) return void(++counted_.departures);
     if (--visit.missing == 0) {
       ++seen_.whole;
       seen_.times.push_back(now - visit.began);
@@ -264,7 +267,7 @@ class ModelledSite {
         tick.seconds += 0.1 * open->second;
     }
     box.tick.cores = cores_;
-    box.tick.departures = departures_;
+    box.tick.door = door_;
     box.tick.timed = timed_usual;
     if (timed_page > 0) box.tick.kinds[page.kind].timed = timed_page;
     box.tick.inside = box.inside - streams;
@@ -288,7 +291,8 @@ class ModelledSite {
   std::string note_;
   std::deque<Request> backlog_;
   std::deque<Visit> visits_;
-  double stalled_until_ = 0, cpu_seconds_ = 0, cores_ = 0, departed_ = 0, departures_ = 0;
+  double stalled_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
+  DoorClients counted_, door_;
   int busy_ = 0;
   std::uint64_t numbered_ = 0;
 };

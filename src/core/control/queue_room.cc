@@ -12,8 +12,9 @@ constexpr Duration kLastsLongEnough = 200ms;
 constexpr double kWaitMin = 0.05, kWaitMax = 0.125;  // seconds
 // A backlog is 0.8 s of work. At a small site chance alone queues that much, so there it is 24 requests, or 2 s of work.
 constexpr double kBacklogSeconds = 0.8, kBacklogRequests = 24, kBacklogSecondsMax = 2;
-constexpr double kLeftShare = 0.2;  // of the answers. Fewer clients may leave for reasons of their own.
-constexpr Duration kHope = 10s;     // without an answer: the first ones may not be due yet
+constexpr double kLeftShare = 0.2;  // Fewer clients may leave for reasons of their own.
+constexpr double kSeenShare = 0.1, kStoodAnswers = 30;
+constexpr Duration kHope = 10s;  // without an answer: the first ones may not be due yet
 
 }  // namespace
 
@@ -43,7 +44,11 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const double least = tick.usual > 0 ? std::min(2 * kBacklogRequests, kBacklogSecondsMax / tick.usual) : 0;
   const double backlog =
       std::max(least, std::clamp(kBacklogRequests, kBacklogSeconds * rate, kBacklogSecondsMax * rate));
-  const bool is_left = tick.departures > kLeftShare * rate;
+  stood_answers_ = stands_ ? stood_answers_ + tick.completed : 0;
+  // A door with few of the clients cannot tell. Chance seldom keeps a queue standing for many answers.
+  const bool is_left = tick.door.arrivals > kSeenShare * rate
+                           ? tick.door.departures > kLeftShare * std::min(rate, tick.door.arrivals)
+                           : stood_answers_ > kStoodAnswers && tick.queued > kBacklogSeconds * rate;
   short_ = stands_ && !unknown && (short_ || (!tick.open && (tick.queued > backlog || is_left)));
   room_ = static_cast<std::uint32_t>(std::clamp<double>(room, short_ ? kRoomMin : kRoomAtFirst, kRoomMax));
   return room_;

@@ -9,7 +9,7 @@
 // the replica if that is longer. For any other queue, the room is at least kRoomAtFirst.
 //
 // - The queue counts as standing after 200 ms without being empty, until it has been empty for 200 ms.
-// - A standing queue is cut only when it holds 0.8 to 2 s of work or its clients leave, and the limit is not about to rise.
+// - A standing queue is cut only when it holds 0.8 to 2 s of work or its clients seem to leave, and the limit is not about to rise.
 //   A service that answers nothing keeps kRoomAtFirst for 10 s: its first answers may not be due yet.
 // - The room is never below kRoomMin, so that a stalled service finds requests waiting when it recovers.
 // - While the room is short, HAProxy serves the newest first. Requests that came before the room shrank wait until the deadline, behind all others.
@@ -27,6 +27,12 @@ inline constexpr std::uint32_t kRoomMin = 2;
 inline constexpr std::uint32_t kRoomMax = 2000;
 inline constexpr Duration kQueueDeadline = 3s;
 
+// What this box's own door has seen of a service's clients, in the last second.
+struct DoorClients {
+  double arrivals = 0;
+  double departures = 0;  // before their answer
+};
+
 // Sums over a service's replicas on this node, since the last sample.
 struct QueueTick {
   double completed = 0;
@@ -34,8 +40,8 @@ struct QueueTick {
   double queued = 0;  // requests in the queue now
   // The concurrency limit may still rise (ConcurrencyLimit::open).
   bool open = false;
-  double usual = 0;       // as LimitTick::usual
-  double departures = 0;  // as KindsTick::departures
+  double usual = 0;  // as LimitTick::usual
+  DoorClients door{};
 };
 
 class QueueRoom {
@@ -54,7 +60,8 @@ class QueueRoom {
   Time answered_at_{};  // when the service last responded or was idle
   // Exponentially decaying sums of elapsed time, of completions, and of request-seconds in flight.
   double seconds_ = 0, done_ = 0, inside_ = 0;
-  bool short_ = false;  // The maximum queue length is reduced, because the queue has not been emptying.
+  double stood_answers_ = 0;  // since the queue stands
+  bool short_ = false;        // The maximum queue length is reduced, because the queue has not been emptying.
   std::uint32_t room_ = kRoomAtFirst;
 };
 

@@ -103,6 +103,20 @@ void RequestKinds::RestoreNormal(double seconds, const AnswerTimes& answers, Kin
 
 bool RequestKinds::IsContended() const { return has_refused_ || looked_at_ - queued_at_ <= kStaysAfter; }
 
+bool RequestKinds::IsQuick(const Kind& kind) const {
+  return kind.learned > 0 && kind.normal < kQuickShare * std::max(usual(), kQuickSeconds);
+}
+
+// An app may render a page for each file that is missing. Quick kinds that fill the replicas wait behind nothing else.
+bool RequestKinds::AreQuickKindsAtWork() const {
+  double quick = 0, all = 0;
+  for (const auto& [name, kind] : kinds_) {
+    all += kind.latest.took;
+    if (IsQuick(kind)) quick += kind.latest.took;
+  }
+  return IsContended() && busy_ < kBusyLeast && quick > (1 - kQuickShare) * all;
+}
+
 bool RequestKinds::Kind::IsMostlyWork(double now) const {
   return calm_prompt >= kQuietInside && std::max(normal, former) >= kQuickSeconds &&
          now - first_at > 2 * kStaysAfter && calm_late <= kLateShare * calm_prompt;
@@ -262,7 +276,11 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
   if (const double wait = std::max(kStaysAfter, kOverdueTimes * kind.normal);
       kind.learned > 0 && now - kind.prompt_at >= wait)
     share.overdue += kind.levels.Standing(now, wait);
-  const bool is_quick = kind.learned > 0 && usual() >= kQuickSeconds && kind.normal < kQuickShare * usual();
+  const bool is_mistaken =
+      quick_at_work_ && IsQuick(kind) &&
+      kind.latest.took > std::max(kQuickSeconds, kind.normal / kQuickShare) * kind.latest.count;
+  const bool is_quick = usual() >= kQuickSeconds && IsQuick(kind) && !is_mistaken;
+  if (is_mistaken) share.mistaken += tick.prompt;
   // Web sockets that reconnect at once are finite in number, and each is work only once.
   if (now - kind.streamed_at < kPresumedAfter) {
     share.quick += tick.open;
@@ -273,6 +291,8 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
     share.orders[name].open_max = static_cast<std::uint32_t>(kind.places + kQuietInside + tick.streams);
   } else if (is_quick) {
     share.orders[name].ahead = true;
+  } else if (is_mistaken) {
+    share.orders[name].is_work = true;
   }
 }
 
@@ -287,6 +307,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   AddKinds(now, tick);
   EstimateInside(now, tick);
   const double presumed_after = PresumedAfter(now, tick);
+  quick_at_work_ = AreQuickKindsAtWork();
 
   // A plain service answers in milliseconds, so its requests that stay are no work.
   KindsShare share{.answers = {.count = tick.untimed}, .places = unnamed_.Standing(now, kStuckAfter)};

@@ -55,9 +55,9 @@ struct KindsTick {
   double untimed = 0;  // answers of a few milliseconds, whose kind was not measured
   double inside = 0;   // requests in the replicas now, without streams
   double queued = 0;
-  double timed = 0;       // as KindTick::timed, for the port's usual request
-  double cores = 0;       // that the replicas have used in the last second
-  double departures = 0;  // clients that this box's door saw leave before their answer, in the last second
+  double timed = 0;  // as KindTick::timed, for the port's usual request
+  double cores = 0;  // that the replicas have used in the last second
+  DoorClients door{};
 
   bool Computes() const { return cores >= 0.05; }
 };
@@ -65,6 +65,7 @@ struct KindsTick {
 // How the door treats the requests of one kind.
 struct KindOrder {
   bool ahead = false;          // They leave the queue before others.
+  bool is_work = false;        // They do not, although their paths are those of files.
   std::uint32_t open_max = 0;  // Further ones are refused. 0: any number
   friend bool operator==(const KindOrder&, const KindOrder&) = default;
 };
@@ -75,6 +76,7 @@ struct KindsShare {
   double lasting = 0;     // those of `places` whose kind is proven to last
   double overdue = 0;     // as ReplicaSample::overdue
   double quick = 0;       // open requests that take far less than the usual time, or are about to be streams
+  double mistaken = 0;    // answers of kinds that should be quick, and are work
   AnswerTimes slow{};     // the open requests that normally take over 1.5 s, and the sum of those times
   std::map<std::string, KindOrder> orders{};  // only those that differ from the default
   // The service has so many requests, all of them quick, that telling their kinds is not worth the door's time.
@@ -145,6 +147,8 @@ class RequestKinds {
                    Kind& kind) const;
   void RestoreNormal(double seconds, const AnswerTimes& answers, Kind& kind);
   bool IsContended() const;
+  bool IsQuick(const Kind& kind) const;
+  bool AreQuickKindsAtWork() const;
   void ChooseRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
@@ -168,6 +172,7 @@ class RequestKinds {
   OpenLevels unnamed_;  // the requests inside that came while the service was plain
   bool was_plain_ = false;
   bool has_refused_ = false;
+  bool quick_at_work_ = false;
   double looked_at_ = 0;
   double queued_at_ = -1e9, unqueued_at_ = 0;
   double first_work_at_ = 1e18;  // since when the usual time is that of work

@@ -11,6 +11,7 @@ namespace {
 
 constexpr double kStorePauseFirst = 5, kStorePauseMax = 1800;  // seconds
 constexpr std::string_view kUsualName = "usual";
+constexpr std::string_view kMostlyWork = "work";
 
 bool IsKindName(std::string_view name) {
   return !name.empty() && name.size() <= 12 && std::ranges::all_of(name, [](char c) {
@@ -21,13 +22,15 @@ bool IsKindName(std::string_view name) {
 }  // namespace
 
 // A line has a name, the normal time in microseconds or -1, and the usual number of open requests or -1 for work.
+// kMostlyWork follows if only few requests of the kind last.
 std::string RequestKinds::Text() const {
   std::string text = fmt::format("{} {:.0f} -1\n", kUsualName, usual() * 1e6);
   for (const auto& [name, kind] : kinds_) {
     const bool lasts = kind.role == Role::kLasts || (kind.role == Role::kHolds && kind.usual_open >= 1);
     if (!IsKindName(name) || (kind.learned < kQuietInside && !lasts)) continue;
-    text += fmt::format("{} {:.0f} {:.0f}\n", name, kind.learned > 0 ? kind.normal * 1e6 : -1,
+    text += fmt::format("{} {:.0f} {:.0f}", name, kind.learned > 0 ? kind.normal * 1e6 : -1,
                         lasts ? kind.usual_open : -1);
+    text += lasts && kind.IsMostlyWork(looked_at_) ? fmt::format(" {}\n", kMostlyWork) : "\n";
   }
   return text;
 }
@@ -42,7 +45,8 @@ void RequestKinds::Adopt(std::string_view text) {
     if (!IsKindName(words[0]) || kinds_.size() >= kRequestKindsMax) continue;
     Kind& kind = kinds_[std::string(words[0])];
     if (usual_open >= 0) {
-      if (kind.role == Role::kWork) kind.calm_late = std::max(kind.calm_late, kQuietInside);
+      if (kind.role == Role::kWork && words.back() != kMostlyWork)
+        kind.calm_late = std::max(kind.calm_late, kQuietInside);
       kind.role = std::max(kind.role, Role::kHolds);
       kind.usual_open = std::max(kind.usual_open, std::min<double>(usual_open, kLimitMax));
     }
@@ -62,7 +66,7 @@ bool RequestKinds::IsWorthStoring(std::string_view stored) const {
     const Kind& kind = entry.second;
     const auto old = before.kinds_.find(entry.first);
     if (old == before.kinds_.end()) return has_work || kind.role != Role::kWork;
-    return kind.role != old->second.role ||
+    return kind.role != old->second.role || kind.calm_late != old->second.calm_late ||
            std::max(kind.normal, old->second.normal) >
                3 * std::min(kind.normal, old->second.normal) + kQuickSeconds ||
            kind.usual_open > UsualPlaces(old->second.usual_open);

@@ -22,14 +22,14 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
 }
 
 // Returns what the room of the queue follows. Quick requests make no backlog.
-QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open, double departures) {
-  return {.completed = work.answers.Weight(work.usual),
+QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open, DoorClients door) {
+  if (share.lasting > 0) door.departures = 0;  // Clients also leave long polls.
+  return {.completed = std::max(work.answers.Weight(work.usual), share.mistaken),
           .inside = work.inside,
           .queued = std::max(std::min(1.0, work.queued), work.queued - share.quick),
           .open = open,
           .usual = work.usual,
-          // Clients also leave long polls.
-          .departures = share.lasting > 0 ? 0 : departures};
+          .door = door};
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ ServiceLimits ServiceLimiter::Step(Time now, const KindsTick& tick,
   work.replicas = static_cast<std::uint32_t>(
       std::max<std::ptrdiff_t>(1, std::ranges::count_if(replicas, &ReplicaRequests::serves)));
   const double limit = limit_.Step(now, work);
-  limits.room = room_.Step(now, BacklogOf(work, share, limit_.open(), tick.departures));
+  limits.room = room_.Step(now, BacklogOf(work, share, limit_.open(), tick.door));
   share.plain = share.plain && work.inside < limit * 3 / 4;
 
   double queued_for_any = tick.queued;

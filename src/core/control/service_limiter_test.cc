@@ -89,7 +89,8 @@ TEST(ServiceLimiter, NoUpsetInAStormOutlastsItself) {
   for (const UpsetApp& app : kUpsetApps) {
     for (const Upset& upset : kUpsets) {
       for (const double seconds : {5, 60}) {
-        for (const bool is_unfair : {false, !app.computes}) {
+        for (const bool is_unfair : {false, true}) {
+          if (is_unfair && app.computes) continue;
           for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
             SCOPED_TRACE(fmt::format("{}: {} for {} s, unfair {}, seed {}", app.why, upset.what, seconds,
                                      is_unfair, seed));
@@ -104,14 +105,62 @@ TEST(ServiceLimiter, NoUpsetInAStormOutlastsItself) {
 }
 
 TEST(ServiceLimiter, AQueueThatItsClientsLeaveServesTheNewestFirst) {
-  for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
+  for (const double door_share : {1.0, 0.33, 0.0}) {
+    for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
+      ModelledSite site(seed);
+      site.door_share = door_share;
+      site.workers = 3;
+      site.patience = 1;
+      site.visitors = 3;
+      site.Run(30);
+      site.visitors = 1.02 * site.Capacity();
+      EXPECT_GT(site.Run(300).whole, 0.75 * 300 * site.Capacity()) << door_share << ", seed " << seed;
+    }
+  }
+}
+
+// Many apps render a page for a file that is missing.
+TEST(ServiceLimiter, FilesThatHaveBecomeWorkDoNotKeepPagesOut) {
+  for (const int assets : {1, 5}) {
+    for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
+      SCOPED_TRACE(fmt::format("{} assets, seed {}", assets, seed));
+      ModelledSite site(seed);
+      site.asset.kind = "2f";
+      site.assets = assets;
+      site.visitors = 0.2 * site.Capacity();
+      site.Run(60);
+      site.other_page = {.kind = site.asset.kind, .seconds = site.page.seconds};
+      site.other_share = 0.95;
+      site.visitors = 5 * site.Capacity();
+      site.Run(5);
+      ModelledSite::Seen seen = site.Run(30);
+      EXPECT_GT(seen.whole, 0.85 * 30 * site.Capacity());
+      EXPECT_GT(seen.answered[site.page.kind], 0.5 * 0.05 * seen.whole);
+      EXPECT_LT(seen.Quantile(0.5), 1.5);
+      site.other_share = 0;
+      site.visitors = 0.2 * site.Capacity();
+      site.Run(3);
+      EXPECT_EQ(site.Run(30).Refused(), 0);
+    }
+  }
+}
+
+TEST(ServiceLimiter, ABoxThatJoinsInAStormKnowsThatASometimesSlowPageIsWork) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ModelledSite site(seed);
     site.workers = 3;
-    site.patience = 1;
-    site.visitors = 3;
-    site.Run(30);
-    site.visitors = 1.02 * site.Capacity();
-    EXPECT_GT(site.Run(300).whole, 0.75 * 300 * site.Capacity()) << "seed " << seed;
+    site.other_page = {.kind = site.page.kind, .seconds = 8, .needs_worker = false};
+    site.other_share = 0.02;
+    site.visitors = 0.5 * site.Capacity();
+    site.Run(120);
+    site.visitors = 5 * site.Capacity();
+    site.Run(15);
+    site.AddReplica(1);
+    site.Stall(30);
+    site.Run(45);
+    const ModelledSite::Seen seen = site.Run(60);
+    EXPECT_GT(seen.whole, 0.7 * 60 * site.Capacity()) << "seed " << seed;
+    EXPECT_LT(seen.inside_max, site.patience * site.Capacity()) << "seed " << seed;
   }
 }
 

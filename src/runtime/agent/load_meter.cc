@@ -149,8 +149,7 @@ Result<void> LoadMeter::Open() {
     if (load_ == nullptr) return;
     for (const ReplicaMeasure& replica : load_->replicas)
       tick.cores += replica.service == service ? replica.used_cores : 0;
-    if (const auto found = departures_.find(service); found != departures_.end())
-      tick.departures = found->second;
+    if (const auto found = clients_.find(service); found != clients_.end()) tick.door = found->second;
   });
   for (const std::string& words : sense_.Missing()) Log("load: {}", words);
   return {};
@@ -218,7 +217,7 @@ void LoadMeter::Measure(Time now, const std::vector<RunningReplica>& running, Bu
     const DoorTotalsByService& totals = telemetry_.traffic().totals();
     if (doors && (!doors->empty() || door_totals_ == nullptr || door_totals_->size() != totals.size()))
       door_totals_ = std::make_shared<const DoorTotalsByService>(totals);
-    departures_.clear();
+    clients_.clear();
     if (doors) RecordRequests(*doors);
     if (has_rates && doors) TakeLoad(*doors, metrics, bus);
   };
@@ -260,7 +259,7 @@ void LoadMeter::RecordRequests(const std::vector<ServiceLoad>& doors) {
   for (const ServiceLoad& load : doors) {
     recorder_.AddRequests(now_ms, load.service, count(load.arrivals_s),
                           count(load.errors_s + load.refused_s));
-    if (load.abandoned_s > 0) departures_[load.service] = load.abandoned_s;
+    clients_[load.service] = {load.arrivals_s, load.abandoned_s};
   }
   for (const auto& [service, slow] : telemetry_.traffic().slow())
     recorder_.AddRequests(now_ms, service + std::string(record::kSlowSuffix), 0, slow);

@@ -3,6 +3,7 @@
 // It also tells the proxy between services which replicas are busy. Views share the results, which never change once made.
 #pragma once
 
+#include "core/control/queue_room.h"
 #include "core/observation/history.h"
 #include "core/record/recorder.h"
 #include "runtime/agent/proxies.h"
@@ -53,8 +54,8 @@ class LoadMeter {
   std::shared_ptr<const LocalLoad> load_;                   // of the last second; null: none yet
   std::shared_ptr<const DoorTotalsByService> door_totals_;  // the same
   std::shared_ptr<const CallTotalsByPair> call_totals_;
-  std::map<std::string, float> departures_;  // by service, as KindsTick::departures
-  std::unique_ptr<CallTelemetry> calls_;     // from the first Measure on
+  std::map<std::string, DoorClients> clients_;  // by service
+  std::unique_ptr<CallTelemetry> calls_;        // from the first Measure on
   DoorTelemetry telemetry_{box_.loop(), proxies_.door_config(), [] { return ReadClocks().mono; }};
 };
 

@@ -70,8 +70,9 @@ std::string RenderOpenTable() {
 
 std::string KindsPath(const DoorConfig& config) { return config.dir + "/kinds.map"; }
 
-std::uint32_t KindValue(const KindOrder& order) {
-  return order.open_max > 0 ? 2 * order.open_max : order.ahead;
+std::int64_t KindValue(const KindOrder& order) {
+  if (order.open_max > 0) return 2 * std::int64_t{order.open_max};
+  return order.is_work ? -1 : order.ahead;
 }
 
 // HAProxy orders a queue by the time of arrival plus an offset. This one falls twice as fast as time passes, and must stay
@@ -96,7 +97,7 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
   acl behind var(txn.class) -m int gt 0
   http-request set-var(txn.class) int(0)
   http-request set-var(txn.class) 'req.fhdr(priority),regsub("^.*u=([0-7]).*$","\1"),sub(3),mul(3)' if {{ req.fhdr(priority) -m reg u=[0-7] }}
-  http-request set-var(txn.class) int(-1) if !first {{ var(txn.order) -m int eq 1 }} or !first asset
+  http-request set-var(txn.class) int(-1) if !first {{ var(txn.order) -m int eq 1 }} or !first asset begun or !first asset {{ var(txn.order) -m int ge 0 }}
   http-request set-var(txn.class) int(-2) if begun {{ var(txn.class),add(1) eq 0 }}
   acl usual var(txn.class) -m int eq 0
   http-request set-var(txn.shift) int(0)

@@ -32,7 +32,7 @@ std::string RenderOpenTable();
 
 // A map that only the agent fills, at run time: BACKEND/KIND -> KindValue(). The key BACKEND makes a service plain.
 std::string KindsPath(const DoorConfig& config);
-std::uint32_t KindValue(const KindOrder& order);
+std::int64_t KindValue(const KindOrder& order);
 
 // The last request rules of in_SERVICE: later ones are skipped. They define the ACL `crowded`, which holds while requests
 // wait, and the variable txn.kind.

@@ -89,7 +89,7 @@ class HaproxyDoor {
   void KeepKinds(std::function<std::string(const std::string& service)> read,
                  std::function<void(const std::string& service, std::string text)> write);
 
-  // `add` sets what HAProxy does not count of a service: KindsTick::cores and KindsTick::departures.
+  // `add` sets what HAProxy does not count of a service: KindsTick::cores and KindsTick::door.
   void AddMeasuresBy(std::function<void(const std::string& service, KindsTick& tick)> add);
 
   WakeGate& gate();

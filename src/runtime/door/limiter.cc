@@ -180,14 +180,14 @@ void Limiter::TellLimits(Time now, const std::string& backend, Service& service,
   if (std::exchange(service.told_room, room) != room)
     commands.push_back(
         fmt::format("set map {} {} {}", EscapeWord(RoomsPath(config_)), backend.substr(kPrefix), room));
-  std::map<std::string, std::uint32_t> wanted;
+  std::map<std::string, std::int64_t> wanted;
   for (const auto& [kind, order] : share.orders) wanted[backend + "/" + kind] = KindValue(order);
   if (share.plain) wanted[backend] = 1;
   TellKinds(wanted, service, commands);
 }
 
 // `add map` would add a key a second time, and `set map` none at all.
-void Limiter::TellKinds(const std::map<std::string, std::uint32_t>& wanted, Service& service,
+void Limiter::TellKinds(const std::map<std::string, std::int64_t>& wanted, Service& service,
                         std::vector<std::string>& commands) const {
   const std::string path = EscapeWord(KindsPath(config_));
   for (const auto& [key, value] : service.told_kinds) {
@@ -196,7 +196,7 @@ void Limiter::TellKinds(const std::map<std::string, std::uint32_t>& wanted, Serv
   }
   for (const auto& [key, value] : wanted) {
     const auto told = service.told_kinds.find(key);
-    const std::uint32_t before = told == service.told_kinds.end() ? 0 : told->second;
+    const std::int64_t before = told == service.told_kinds.end() ? 0 : told->second;
     if (before != value)
       commands.push_back(fmt::format("{} map {} {} {}", before == 0 ? "add" : "set", path, key, value));
   }

@@ -79,10 +79,10 @@ class Limiter {
     KindsTick tick;
     // What HAProxy was told last; 0: unknown.
     std::uint32_t told_room = 0;
-    std::map<std::string, std::uint32_t> told_kinds;  // by key of the map
+    std::map<std::string, std::int64_t> told_kinds;  // by key of the map
   };
   void TellLimits(Time now, const std::string& backend, Service& service, std::vector<std::string>& commands);
-  void TellKinds(const std::map<std::string, std::uint32_t>& wanted, Service& service,
+  void TellKinds(const std::map<std::string, std::int64_t>& wanted, Service& service,
                  std::vector<std::string>& commands) const;
 
   DoorConfig config_;

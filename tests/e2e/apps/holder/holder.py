@@ -1,6 +1,6 @@
 """An app that holds connections open.
 
-/held says how many, /held/poll how many of a kind. Two workers share /work and /page.
+/held says how many, /held/poll how many of a kind. Two workers share the paths of WORK_SECONDS.
 All requests of /compute share one processor, as those of PHP do.
 /fail/5 makes /page answer with status 500 at once for 5 s. /cache/5 does the same with status 200.
 """
@@ -17,7 +17,7 @@ HEADS = {
     "/poll": b"",
     "/upload": b"",
 }
-WORK_SECONDS = {"/work": 0.04, "/page": 0.1}
+WORK_SECONDS = {"/work": 0.04, "/page": 0.1, "/slow": 0.4, "/files/404.css": 0.1}
 held = {}
 workers = asyncio.Semaphore(2)
 upset = {"fail": 0.0, "cache": 0.0}  # until when
