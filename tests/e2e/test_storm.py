@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import binary_path
 from support import HERE, PATIENCE, ClusterCase, get, long_only
@@ -65,8 +66,8 @@ class Storm(ClusterCase):
             self.cluster.wait(lambda: b"\r\nContent-Length: 1\r\n" in head(door), PATIENCE, "the app's own spelling")
         self.assert_survives(doors)
 
-    def test_a_published_port_holds_no_request_back_in_calm(self):
-        """The port waits up to 1 s for a connection's first bytes. Any page here takes less than that."""
+    def test_a_published_port_holds_no_request_back_and_refuses_no_burst_in_calm(self):
+        """The port waits up to 1 s for a connection's first bytes. /slow takes less than that."""
         self.deploy("ports: ['7650']")
         door = self.cluster.nodes[0].door.rpartition(":")[0] + ":7650"
         self.cluster.wait(lambda: get(door, "/slow")[0] == 200, PATIENCE, "the port answers")
@@ -77,6 +78,9 @@ class Storm(ClusterCase):
                 self.assertEqual(get(door, path)[0], 200)
                 seconds.append(time.monotonic() - began)
             self.assertLess(min(seconds), 1, path)
+        with ThreadPoolExecutor(40) as clients:
+            for _ in range(2):
+                self.assertEqual(list(clients.map(lambda _: get(door, "/wait")[0], range(40))), [200] * 40)
 
     def test_a_new_page_whose_requests_share_a_processor_is_no_long_poll(self):
         doors = self.routed_doors()

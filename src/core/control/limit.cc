@@ -53,10 +53,11 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   const double seconds = limit_ == 0 ? 0 : std::max(0.0, now - looked_at_);
   looked_at_ = now;
   proven_ *= tick.has_refused ? 0 : std::exp(-seconds / kProvenMemory);
-  // Answers that end together in their normal time were worked on together.
+  // Answers that end together in their normal time were worked on together. The limit may have hidden more.
   if (seconds < tick.usual && tick.answers.count > 0 && tick.answers.Stretch() <= (1 + kTimely) / 2)
-    proven_ =
-        std::max(proven_, std::min({tick.answers.Weight(tick.usual), inside_before_, 1.0 * kLimitAtFirst}));
+    proven_ = std::max(
+        proven_,
+        std::min<double>(kGain * std::min(tick.answers.Weight(tick.usual), inside_before_), kLimitAtFirst));
   least_ = std::max<double>(2, tick.replicas);
   if (tick.queued > 0) queued_at_ = now;
   if (tick.answers.count > 0 || tick.queued == 0 || (tick.computes && tick.usual > 0)) answered_at_ = now;

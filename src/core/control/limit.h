@@ -122,7 +122,7 @@ class ConcurrencyLimit {
   double flushed_at_ = 0;  // when it began, or last let in all that waited
   double settled_at_ = 0;  // from when on the round measures
   double working_ = 0;
-  double proven_ = 0;      // the most requests that were answered at once and in time; it fades
+  double proven_ = 0;      // twice the most requests that were answered at once and in time; it fades
   bool keeps_up_ = false;  // The opening's requests have hardly waited inside.
 
   double inside_before_ = 0;

@@ -233,6 +233,22 @@ TEST(ConcurrencyLimit, ABurstThatWasServedOnceDoesNotWaitAgain) {
   EXPECT_LT(site.Run(10).Quantile(0.75), 3.1);
 }
 
+TEST(ConcurrencyLimit, BurstsThatTheLimitSplitsSoonStopWaiting) {
+  for (const double seconds : {0.4, 2.0, 4.0}) {
+    for (const int burst : {9, 12, 20, 40}) {
+      SCOPED_TRACE(fmt::format("{} requests of {} s", burst, seconds));
+      ModelledSite site;
+      Become(site, {"", 1000, seconds});
+      for (const int clients : {1, burst, burst, burst}) {
+        site.Come(site.page, clients);
+        EXPECT_EQ(site.Run(30).Refused(), 0);
+      }
+      site.Come(site.page, burst);
+      EXPECT_LT(site.Run(30).Quantile(1), 1.05 * seconds);
+    }
+  }
+}
+
 TEST(ConcurrencyLimit, RequestsThatTakeLongerThanBeforeAreNoOverload) {
   for (const double seconds : {0.1, 0.3, 1.0}) {
     for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {

@@ -10,8 +10,8 @@
 namespace hs {
 namespace {
 
-constexpr int kUploadBytes = 64 << 10;
-constexpr int kOpenKindsMax = 300;  // of all services on the box
+constexpr int kUploadBytes = 16 << 10;  // A smaller body comes with a connection's first packets.
+constexpr int kOpenKindsMax = 300;      // of all services on the box
 
 // Counts the waiting requests that came while the room was short: one more for each that is let in, one less for each answer.
 // Threads may lose an update. The length of the queue corrects it whenever that is below the count or the room.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -20,6 +21,7 @@ constexpr std::size_t kPrefix = 3;  // "in_"
 
 constexpr Duration kSamplePause = 250ms;
 constexpr Duration kServerExpectedFor = 1min;
+constexpr double kDequeuedMost = 128;  // commands of one look, for one service
 
 constexpr std::string_view kTableTitle = "# table: ";
 constexpr std::string_view kNoTable = "No such table";
@@ -169,13 +171,18 @@ void Limiter::TellLimits(Time now, const std::string& backend, Service& service,
                         replica.new_streams, replica.count.serves});
   const auto [of_replicas, room, share] = service.limiter.Step(now, service.tick, requests);
   auto next = of_replicas.begin();
+  double untaken = std::min(service.tick.queued, kDequeuedMost);
   for (auto& [server, replica] : service.replicas) {
     const auto [places, lasting, overdue] = *next++;
     replica.sampler.SetOpenKinds(lasting, overdue);
-    // One command lets only a bounded number of requests out of the queue.
-    const bool could_take = service.tick.queued > 0 && replica.count.serves && replica.count.inside < places;
-    if (replica.count.limit != places || could_take)
-      commands.push_back(fmt::format("set maxconn server {}/{} {}", backend, server, places));
+    // One command lets tune.maxpollevents requests out of the queue, and that may be 1 (kConnectionRulesGlobal).
+    // Places that were free at this look show it.
+    const double free = std::min<double>(places, replica.count.limit) - replica.count.inside;
+    const double held_back = replica.count.serves ? std::max(0.0, std::min(free, untaken)) : 0;
+    untaken -= held_back;
+    commands.insert(commands.end(),
+                    std::max<std::size_t>(replica.count.limit != places, std::lround(held_back)),
+                    fmt::format("set maxconn server {}/{} {}", backend, server, places));
   }
   if (std::exchange(service.told_room, room) != room)
     commands.push_back(

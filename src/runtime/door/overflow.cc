@@ -13,10 +13,11 @@ namespace {
 
 // Waiting connections are counted by the period in which they came. After two periods they count as long polls.
 constexpr int kOverflowPeriodSeconds = 2;
-// So many may always wait, and in addition this much work for one worker, and twice as many as the answers explain.
+// So many may always wait, and in addition this much work for one worker, and three times as many as the answers explain.
 // Every box lets as many pass, so only half of them may be slow pages. A browser asks for six assets at once.
 constexpr int kAwaitedLeast = 6, kAwaitedWorkMs = 250;
 constexpr int kSlowPageMs = 250;
+constexpr int kExplainedTimes = 3, kAnswersMemorySeconds = 5;
 constexpr int kFirstAnswerLeastMs = 2;
 // A quicker path is no work, and a slower one may be a long poll.
 constexpr int kTimedLeastMs = 10, kTimedMostMs = 4600;
@@ -29,24 +30,25 @@ std::string NamesFolderBeside(const DoorConfig& door) {
   return std::filesystem::path(door.dir).replace_filename("names");
 }
 
-// In `ports`, gpt0 is the usual time of a first answer, and gpc0 counts overflows and refusals. In `awaited`, gpt0 counts
-// the waiting connections, and gpc0 the answered ones. In `paths`, gpt0 is the time of the last first answer.
+// In `ports`, gpt0 is the usual time of a first answer, gpc0 counts overflows and refusals, and gpc1 first answers, also
+// those of the door. In `awaited`, gpt0 counts the waiting connections. In `paths`, gpt0 is the time of the last first answer.
 std::string RenderOverflowSections(const DoorConfig& config) {
   return fmt::format(R"(backend ports
-  stick-table type string len 200 size 4k store gpt0,gpc0,gpc0_rate(5s)
+  stick-table type string len 200 size 4k store gpt0,gpc0,gpc0_rate(5s),gpc1,gpc1_rate({}s)
 backend paths
   stick-table type integer size 8k store gpt0
 backend awaited
-  stick-table type string len 220 size 100k expire {}s store gpt0,gpc0
+  stick-table type string len 220 size 100k expire {}s store gpt0
 
 backend {}overflow
   mode tcp
   tcp-response inspect-delay 5s
   tcp-response content sc-inc-gpc0(1) if {{ res.payload(9,3) -m str 503 }}
+  tcp-response content sc-inc-gpc1(1) unless {{ res.payload(9,3) -m str 503 }}
   server it unix@{} send-proxy-v2 proxy-v2-options unique-id
 
 )",
-                     2 * kOverflowPeriodSeconds, kHeaderBackend,
+                     kAnswersMemorySeconds, 2 * kOverflowPeriodSeconds, kHeaderBackend,
                      EscapeWord(SeenByWorker(config, OverflowSocketPath(config.dir))));
 }
 
@@ -71,7 +73,7 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.awaited) var(txn.before),table_gpt0(awaited),add(txn.awaited)
   tcp-request content set-var(txn.room) int({2}),div(txn.usual),add({3}) if asks
   tcp-request content set-var(txn.room) int({3}),div(2) if asks {{ var(txn.usual) -m int gt {5} }} !asks_asset
-  tcp-request content set-var(txn.room) var(txn.before),table_gpc0(awaited),mul(txn.usual),div({4}),add(txn.room) if asks
+  tcp-request content set-var(txn.room) sc1_gpc1_rate,mul(txn.usual),div({4}),add(txn.room) if asks
   tcp-request content sc-inc-gpc0(1) if asks {{ var(txn.awaited),sub(txn.room) ge 0 }}
   tcp-request content set-var(txn.overflows) int(1) if asks {{ sc1_gpc0_rate gt 0 }}
   tcp-request content set-var(txn.timed) var(txn.path,0),table_gpt0(paths) if overflows
@@ -84,7 +86,7 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.began) date(0,ms) if asks or !answers_http
 )raw",
                      service, kOverflowPeriodSeconds, kAwaitedWorkMs, kAwaitedLeast,
-                     kOverflowPeriodSeconds * 1000 / 2, kSlowPageMs, kAssetEndings);
+                     kAnswersMemorySeconds * 1000 / kExplainedTimes, kSlowPageMs, kAssetEndings);
 }
 
 std::string RenderOverflowWay() {
@@ -98,7 +100,7 @@ std::string RenderFirstAnswers() {
   acl is_http var(txn.head) -m beg 485454502F312E
   acl teaches var(txn.took) -m int lt {2}
   tcp-response content sc-set-gpt0(2) sc2_get_gpt0,sub(1) if counted {{ sc2_get_gpt0 gt 0 }}
-  tcp-response content sc-inc-gpc0(2) if counted is_http
+  tcp-response content sc-inc-gpc1(1) if counted is_http
   tcp-response content sc-set-gpt0(1) 0 if {{ var(txn.usual) -m int gt 0 }} !counted {{ var(txn.head) -m found }} !is_http
   tcp-response content set-var(txn.took) date(0,ms),sub(txn.began),add({0}) if {{ var(txn.began) -m found }} is_http {{ var(txn.awaited) -m int le 2 }} {{ sc1_gpc0_rate eq 0 }}
   tcp-response content sc-set-gpt0(0) var(txn.took),div({1}),mul({1}) if counted teaches

@@ -1,6 +1,6 @@
 """An app that holds connections open.
 
-/held says how many, /held/poll how many of a kind. Two workers share the paths of WORK_SECONDS.
+/held says how many, /held/poll how many of a kind. Two workers share the paths of WORK_SECONDS. /wait needs none.
 All requests of /compute share one processor, as those of PHP do.
 /fail/5 makes /page answer with status 500 at once for 5 s. /cache/5 does the same with status 200.
 """
@@ -41,6 +41,8 @@ async def serve(reader, writer):
         if path in WORK_SECONDS and time.monotonic() >= upset["cache"]:
             async with workers:
                 await asyncio.sleep(WORK_SECONDS[path])
+        if path == "/wait":
+            await asyncio.sleep(2)
         for _ in range(60 if path.startswith("/compute") else 0):
             end = time.monotonic() + 0.005
             while time.monotonic() < end:
