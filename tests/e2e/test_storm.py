@@ -53,6 +53,12 @@ class Storm(ClusterCase):
             self.wait_door(node)
         return [node.door for node in self.cluster.nodes]
 
+    def published_door(self):
+        self.deploy("ports: ['7650']")
+        door = self.cluster.nodes[0].door.rpartition(":")[0] + ":7650"
+        self.cluster.wait(lambda: get(door, "/slow")[0] == 200, PATIENCE, "the port answers")
+        return door
+
     def test_whole_visits_are_served_by_a_route(self):
         self.assert_survives(self.routed_doors(), "--connections", "3")
 
@@ -66,11 +72,9 @@ class Storm(ClusterCase):
             self.cluster.wait(lambda: b"\r\nContent-Length: 1\r\n" in head(door), PATIENCE, "the app's own spelling")
         self.assert_survives(doors)
 
-    def test_a_published_port_holds_no_request_back_and_refuses_no_burst_in_calm(self):
+    def test_a_published_port_holds_no_request_back_in_calm(self):
         """The port waits up to 1 s for a connection's first bytes. /slow takes less than that."""
-        self.deploy("ports: ['7650']")
-        door = self.cluster.nodes[0].door.rpartition(":")[0] + ":7650"
-        self.cluster.wait(lambda: get(door, "/slow")[0] == 200, PATIENCE, "the port answers")
+        door = self.published_door()
         for path in ("/slow", "/files/1.css", "/slow?" + "x" * 600):
             seconds = []
             for _ in range(3):
@@ -78,8 +82,13 @@ class Storm(ClusterCase):
                 self.assertEqual(get(door, path)[0], 200)
                 seconds.append(time.monotonic() - began)
             self.assertLess(min(seconds), 1, path)
+
+    @long_only
+    def test_bursts_for_a_known_slow_page_that_the_app_can_serve_are_not_refused(self):
+        door = self.published_door()
+        self.assertEqual(get(door, "/wait")[0], 200)
         with ThreadPoolExecutor(40) as clients:
-            for _ in range(2):
+            for _ in range(3):
                 self.assertEqual(list(clients.map(lambda _: get(door, "/wait")[0], range(40))), [200] * 40)
 
     def test_a_new_page_whose_requests_share_a_processor_is_no_long_poll(self):

@@ -140,6 +140,13 @@ TEST(Limiter, RequestsThatWaitForOneReplicaRaiseItsLimit) {
   EXPECT_GT(told, 200) << "it answers any number in 100 ms";
 }
 
+TEST(Limiter, PlacesThatStayFreeBesideAQueueGetACommandEach) {
+  const std::string answer = kHead + Line("r1", 0, 1, 4, 0) + Line("BACKEND", 30, 1, 0, 0) +
+                             "\n# table: answers, type: string\n\n# table: open, type: string\n\n";
+  EXPECT_THAT(Limiter(LimitedConfig()).Step(Time{1s}, answer).value(),
+              Contains(StartsWith("set maxconn server in_web/r1 ")).Times(3));
+}
+
 TEST(Limiter, AWorkerOfAReleasedVersionKeepsItsLimits) {
   Limiter limiter(LimitedConfig());
   const std::string answer =
