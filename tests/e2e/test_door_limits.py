@@ -78,7 +78,9 @@ class Shedding(DoorCase):
             for pid in (group / "cgroup.procs").read_text().split():
                 (root / "cgroup.procs").write_text(pid)
             group.rmdir()
-        self.addCleanup(remove)
+            return True
+        # The stack's removal reloads the door, and a worker that is exiting cannot be moved.
+        self.addCleanup(self.cluster.wait, remove, PATIENCE, "the group is removed")
         name, value = v1 if is_v1 else v2
         (group / name).write_text(str(value))
         for pid in haproxies_of(self.node):
