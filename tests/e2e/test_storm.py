@@ -83,13 +83,20 @@ class Storm(ClusterCase):
                 seconds.append(time.monotonic() - began)
             self.assertLess(min(seconds), 1, path)
 
+    def assert_serves_bursts(self, door, path):
+        with ThreadPoolExecutor(40) as clients:
+            for _ in range(3):
+                self.assertEqual(list(clients.map(lambda _: get(door, path)[0], range(40))), [200] * 40)
+
     @long_only
     def test_bursts_for_a_known_slow_page_that_the_app_can_serve_are_not_refused(self):
         door = self.published_door()
         self.assertEqual(get(door, "/wait")[0], 200)
-        with ThreadPoolExecutor(40) as clients:
-            for _ in range(3):
-                self.assertEqual(list(clients.map(lambda _: get(door, "/wait")[0], range(40))), [200] * 40)
+        self.assert_serves_bursts(door, "/wait")
+
+    @long_only
+    def test_bursts_for_a_new_slow_page_that_the_app_can_serve_are_not_refused(self):
+        self.assert_serves_bursts(self.published_door(), "/wait/new")
 
     def test_a_new_page_whose_requests_share_a_processor_is_no_long_poll(self):
         doors = self.routed_doors()

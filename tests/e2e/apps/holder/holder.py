@@ -41,7 +41,7 @@ async def serve(reader, writer):
         if path in WORK_SECONDS and time.monotonic() >= upset["cache"]:
             async with workers:
                 await asyncio.sleep(WORK_SECONDS[path])
-        if path == "/wait":
+        if word == "wait":
             await asyncio.sleep(2)
         for _ in range(60 if path.startswith("/compute") else 0):
             end = time.monotonic() + 0.005
