@@ -65,7 +65,11 @@ class Overload(ClusterCase):
         over, after, total = self.drive()
         self.assertGreater(total(over, "ok"), 0.7 * CAPACITY * SECONDS)
         self.assertGreater(total(over, "refused"), 3 * CAPACITY * SECONDS)
-        self.assertLess(total(over, "timeouts") + total(over, "other"), 0.05 * total(over, "offered"))
+        # What queues up before the box has judged the overload waits in vain, and its clients leave a second later.
+        # How soon the box judges is tested on the model's clock (ServiceLimiter.AStormIsRefusedWithinHalfASecond).
+        lost = [total([second], "timeouts") + total([second], "other") for second in over]
+        self.assertLess(sum(lost[:3]), OVER, lost)
+        self.assertLess(sum(lost[3:]), 0.03 * total(over[3:], "offered"), lost)
         self.assertGreaterEqual(total(after, "born_served"), 0.95 * total(after, "offered"), "it did not recover")
 
     def test_the_refused_are_told_when_to_come_back_and_the_urgent_are_served(self):
