@@ -97,6 +97,8 @@ class ModelledSite {
     stalled_until_ = now + seconds;
     At(stalled_until_, [] {});
   }
+  // The agent of an idle box does not look in this time.
+  void Rest(double seconds) { rests_until_ = now + seconds; }
   // The door repeats the waiting requests at a new process.
   void Restart() {
     for (Request& request : backlog_) request.admitted = now;
@@ -260,6 +262,7 @@ class ModelledSite {
 
   void Look(Box& box) {
     At(now + 0.1, [this, &box] { Look(box); });
+    if (now < rests_until_) return;
     double streams = 0;
     for (auto& [kind, tick] : box.tick.kinds) {
       streams += tick.streams;
@@ -291,7 +294,7 @@ class ModelledSite {
   std::string note_;
   std::deque<Request> backlog_;
   std::deque<Visit> visits_;
-  double stalled_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
+  double stalled_until_ = 0, rests_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
   DoorClients counted_, door_;
   int busy_ = 0;
   std::uint64_t numbered_ = 0;

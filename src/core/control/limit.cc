@@ -16,8 +16,8 @@ constexpr double kCalmAfter = 1, kCalmMemory = 60;
 // box, since they may all wait for one database.
 constexpr double kCalmWork = 0.5, kCalmLeast = 8, kCalmReplicas = 3;
 constexpr double kProvenMemory = 86400;
-constexpr double kTimely = 1.5, kLate = 3;  // stretches
-constexpr double kGrowth = 4;               // of the limit while it opens, in one answer's time
+constexpr double kUnhindered = 1.25, kLate = 3;  // stretches
+constexpr double kGrowth = 4;                    // of the limit while it opens, in one answer's time
 constexpr double kCutMost = 4;
 constexpr double kLatestAnswers = 16, kRoundAnswers = 32;
 constexpr double kRoundLeast = 0.25, kRoundMost = 4;
@@ -54,7 +54,7 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   looked_at_ = now;
   proven_ *= tick.has_refused ? 0 : std::exp(-seconds / kProvenMemory);
   // Answers that end together in their normal time were worked on together. The limit may have hidden more.
-  if (seconds < tick.usual && tick.answers.count > 0 && tick.answers.Stretch() <= (1 + kTimely) / 2)
+  if (seconds < tick.usual && tick.answers.count > 0 && tick.answers.Stretch() <= kUnhindered)
     proven_ = std::max(
         proven_,
         std::min<double>(kGain * std::min(tick.answers.Weight(tick.usual), inside_before_), kLimitAtFirst));
@@ -81,7 +81,7 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   if (now > settled_at_ || phase_ != Phase::kSteering) {
     round_.answers.Add(tick.answers);
     round_.seconds += seconds;
-    round_.inside_seconds += tick.inside * seconds;
+    round_.inside_seconds += tick.inside * std::min(seconds, kCalmAfter);
   }
   if (phase_ == Phase::kOpening) {
     Open(now, seconds, tick);
@@ -147,7 +147,9 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
     limit_ = raised;
     raised_at_ = now;
   }
-  const bool may_rise = now - raised_at_ < std::max(kRoundLeast, kGain * usual);
+  // Slower requests may hold most places while the others are answered in their normal time.
+  const double patience = stretch <= kUnhindered && !tick.has_refused ? last_moment : kRoundLeast;
+  const bool may_rise = now - raised_at_ < std::max(patience, kGain * usual);
   if (answers.count < 4 || (may_rise && stretch <= kLate)) return;
   // The stretch of saturated replicas may still be rising, so this point can overstate their throughput.
   reference_ = {tick.inside, tick.inside / std::max(1.0, latest_.Stretch()), kLate};
@@ -189,7 +191,7 @@ void ConcurrencyLimit::Steer(double now, const LimitTick& tick) {
   Compare(point, answers.Stretch());
   slowdown_ = std::min(slowdown_, SlowdownMost(point, answers.Stretch(), tick));
   const double stretch = answers.Stretch() / slowdown_;
-  const bool has_room = probed == Probe::kNone && stretch <= (1 + kTimely) / 2 && tick.queued > 0;
+  const bool has_room = probed == Probe::kNone && stretch <= kUnhindered && tick.queued > 0;
   if (slowdown_ > 1.1 * slowdown_before || has_room) return BeginOpening(now);
   const double wanted = std::clamp(Wanted(round_), stretch <= kTimely ? limit_ : limit_ / kCutMost,
                                    std::max(limit_, kGain * point.inside + 1));

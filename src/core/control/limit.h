@@ -29,7 +29,8 @@ inline constexpr std::uint32_t kLimitAtFirst = 128;  // of a replica, until its 
 inline constexpr std::uint32_t kLimitOfAdded = 2;
 inline constexpr std::uint32_t kLimitMax = 4096;  // of a replica
 
-inline constexpr double kGain = 2;  // the limit, over the requests that keep the replicas busy
+inline constexpr double kGain = 2;      // the limit, over the requests that keep the replicas busy
+inline constexpr double kTimely = 1.5;  // Up to this stretch, answers show no saturation.
 // While nothing is answered, one more request is let in after this many normal times. A single worker then needs a sixth
 // of the pause to work them off.
 inline constexpr double kStalledTimes = 6;

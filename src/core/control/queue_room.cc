@@ -42,8 +42,10 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const double rate = done_ / seconds_;
   // Behind a burst of long polls, the recent answers understate what even one worker serves.
   const double least = tick.usual > 0 ? std::min(2 * kBacklogRequests, kBacklogSecondsMax / tick.usual) : 0;
+  // As many as are inside wait only for one answer's time.
   const double backlog =
-      std::max(least, std::clamp(kBacklogRequests, kBacklogSeconds * rate, kBacklogSecondsMax * rate));
+      std::max({least, std::min(tick.inside, kBacklogRequests),
+                std::clamp(kBacklogRequests, kBacklogSeconds * rate, kBacklogSecondsMax * rate)});
   stood_answers_ = stands_ ? stood_answers_ + tick.completed : 0;
   // A door with few of the clients cannot tell. Chance seldom keeps a queue standing for many answers.
   const bool is_left = tick.door.arrivals > kSeenShare * rate

@@ -10,6 +10,7 @@ namespace {
 
 // Times are seconds.
 constexpr double kLearnedMax = 32;
+constexpr double kGuessed = 2;        // Up to this `learned`, a normal time may stem from an overload.
 constexpr double kQuickShare = 0.25;  // of the usual time, below which a kind goes ahead
 constexpr double kStaysAfter = 5;
 constexpr double kStayedGrowth = 8;
@@ -17,12 +18,15 @@ constexpr double kFlowMemory = 2;
 constexpr double kStuckAfter = 0.3;
 constexpr double kOverdueTimes = 10;
 constexpr double kPresumedAfter = 1.5;
+constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with its load, once a second.
 constexpr double kNewCrowd = 16;  // So many requests of a new kind may be long polls that connect at once.
 constexpr double kRefutingAnswers = 20;
 constexpr double kUsualMemory = 60;
 constexpr double kFormerMemory = 600;
 constexpr double kBusyLeast = 0.75;  // workers
-constexpr double kLateShare = 0.1;   // of a kind's answers, from which on it is not mostly work
+constexpr double kSharedCores =
+    0.25;                           // From this use on, requests may be waiting for each other's processor.
+constexpr double kLateShare = 0.1;  // of a kind's answers, from which on it is not mostly work
 constexpr double kOpenMemory = 3600;
 constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
 
@@ -59,24 +63,44 @@ AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick
   return answers;
 }
 
+// Work that is answered in its known normal time keeps no other request waiting.
+bool RequestKinds::MayHoldUpOthers(const KindsTick& tick) const {
+  const auto is_in_doubt = [this](const auto& entry) {
+    const auto& [name, of] = entry;
+    const Kind& kind = kinds_.at(name);
+    const AnswerTimes work{of.prompt + of.late, of.prompt * kind.normal, of.seconds + of.late_seconds};
+    return work.count > 0 && kind.role == Role::kWork && kind.learned > 0 &&
+           (kind.learned <= kGuessed || work.Stretch() > kTimely);
+  };
+  return has_refused_ || tick.cores >= kSharedCores || std::ranges::any_of(tick.kinds, is_in_doubt);
+}
+
+// Returns the normal time of a kind whose first answers came while requests waited.
+double RequestKinds::GuessNormal(const Kind& kind, bool is_asset) const {
+  const double first = kind.latest.took / kind.latest.count;
+  if (kind.unhindered > 0) return first;
+  // An asset may have waited behind pages.
+  if (is_asset && usual() >= kQuickSeconds) return std::min(first, kQuickShare * kQuickShare * usual());
+  // New paths in an overload must not raise the limit.
+  return first_work_at_ < kind.first_at ? std::min(first / std::max(1.0, stretch_), usual()) : first;
+}
+
 void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting,
-                               bool is_asset, Kind& kind) const {
+                               bool is_asset, Kind& kind) {
   const double mean = answers.took / answers.count;
-  if (kind.learned == 0) kind.first_at = now;
-  if (waiting && kind.learned <= 1 && now - kind.first_at <= 1) {
-    // The answers of its first second have to do. New paths in an overload must not raise the limit.
-    const double first = kind.latest.took / kind.latest.count;
-    const bool has_other_work = first_work_at_ < kind.first_at;
-    kind.normal = has_other_work ? std::min(first / std::max(1.0, stretch_), usual()) : first;
-    // An asset may have waited behind pages.
-    if (is_asset && usual() >= kQuickSeconds)
-      kind.normal = std::min(first, kQuickShare * kQuickShare * usual());
+  if (kind.learned == 0) {
+    kind.first_at = now;
+    if (now - std::exchange(held_up_at_, now) > mean / 2 && first_work_at_ < now) kind.unhindered = mean;
+  }
+  const bool is_first = now - kind.first_at <= (kind.unhindered > 0 ? kTimely * kind.unhindered : 1);
+  if (waiting && kind.learned <= 1 && is_first) {
+    kind.normal = GuessNormal(kind, is_asset);
     kind.learned = 1;
   } else if (quiet || (!waiting && kind.learned < (has_refused_ ? kQuietInside : kLearnedMax))) {
     kind.normal += (mean - kind.normal) * answers.count / (kind.learned + answers.count);
     kind.learned = std::min(kLearnedMax, kind.learned + answers.count);
   } else if (kind.learned == 1 && kind.role == Role::kWork && kind.latest.count >= 2 * kQuietInside) {
-    kind.learned = 2;
+    kind.learned = kGuessed;
   } else if (kind.latest.count >= std::min(kind.learned, kLearnedMax / 2) &&
              1.5 * (kind.latest.took + kind.inside * kind.normal) < kind.latest.count * kind.normal) {
     // The quickest answers of a burst come first, so the requests that are still inside count too.
@@ -140,7 +164,7 @@ double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
   // Behind a queue, the requests inside are an estimate. A few pages may all be waiting there.
   if (stalled > inside / 3) return kOpenMemory;
   if (tick.Computes()) return 3 * kStaysAfter;
-  return std::clamp(3 * usual(), kPresumedAfter, 0.75 * ToSeconds(kQueueDeadline));
+  return std::clamp(3 * usual(), kPresumedAfter, ToSeconds(kQueueDeadline) - kSeenWithin);
 }
 
 void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double presumed_after,
@@ -268,11 +292,12 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
     kind.streamed_at = now;
   share.places += std::min(kind.places, tick.open);
   if (kind.role == Role::kLasts) share.lasting += kind.places;
+  const double limited = tick.open - (kind.role == Role::kWork ? 0 : kind.places);
+  if (kind.normal > kPresumedAfter) share.slow.Add({.count = limited, .normal = limited * kind.normal});
   if (kind.role != Role::kWork) {
     if (kind.places >= tick.open) share.orders[name].ahead = true;
     return;
   }
-  if (kind.normal > kPresumedAfter) share.slow.Add({.count = tick.open, .normal = tick.open * kind.normal});
   if (const double wait = std::max(kStaysAfter, kOverdueTimes * kind.normal);
       kind.learned > 0 && now - kind.prompt_at >= wait)
     share.overdue += kind.levels.Standing(now, wait);
@@ -305,6 +330,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   const bool waiting = now - queued_at_ < 1;
   const bool quiet = !waiting && inside_before_ <= kQuietInside;
   AddKinds(now, tick);
+  if (MayHoldUpOthers(tick)) held_up_at_ = now;
   EstimateInside(now, tick);
   const double presumed_after = PresumedAfter(now, tick);
   quick_at_work_ = AreQuickKindsAtWork();
@@ -316,6 +342,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     const auto found = tick.kinds.find(name);
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
     const AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
+    if (tick.cores >= kSharedCores) kind.unhindered = 0;
     if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
     RestoreNormal(seconds, answers, kind);
     ChooseRole(now, answers, presumed_after, kind);

@@ -4,8 +4,8 @@
 // docs/internals/CONTROL.md, "Kinds of requests", has the rules.
 //
 // Invariants:
-//  1. While requests wait, a normal time rises only back to a value that it has lately had. An overload never becomes the norm,
-//     and neither does a failure.
+//  1. While requests wait, a normal time rises only back to a value that it has lately had, or with a new kind's first answers.
+//     An overload never becomes the norm, and neither does a failure.
 //  2. Only the replicas' answers and the elapsed time decide. A kind that lasts and is answered promptly all the same
 //     keeps only its usual number of places, so no header or path escapes the limit.
 //  3. What calm has shown to be mostly work gets no places for a backlog of its own.
@@ -107,7 +107,9 @@ class RequestKinds {
     Role role = Role::kWork;
     double normal = 0;   // seconds
     double learned = 0;  // The number of answers behind `normal`, up to a bound. 0: `normal` is unknown.
-    double former = 0;   // the highest `normal` of the last minutes
+    double unhindered =
+        0;              // the time of its first answers, if no other work can have held them up; otherwise 0
+    double former = 0;  // the highest `normal` of the last minutes
     double calm_prompt = 0, calm_late = 0;  // about its last 64 answers outside an overload
     double usual_open = 0;
     double inside = 0;  // an estimate of its requests in the replicas
@@ -143,8 +145,10 @@ class RequestKinds {
   void AddKinds(double now, const KindsTick& tick);
   void EstimateInside(double now, const KindsTick& tick);
   AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
+  bool MayHoldUpOthers(const KindsTick& tick) const;
+  double GuessNormal(const Kind& kind, bool is_asset) const;
   void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
-                   Kind& kind) const;
+                   Kind& kind);
   void RestoreNormal(double seconds, const AnswerTimes& answers, Kind& kind);
   bool IsContended() const;
   bool IsQuick(const Kind& kind) const;
@@ -176,6 +180,7 @@ class RequestKinds {
   double looked_at_ = 0;
   double queued_at_ = -1e9, unqueued_at_ = 0;
   double first_work_at_ = 1e18;  // since when the usual time is that of work
+  double held_up_at_ = -1e9;     // when requests may last have waited behind other work
   double worked_at_ = -1e9;      // when work was last answered
 
   std::string adopted_;

@@ -9,7 +9,7 @@ namespace {
 // Returns what is left for the limit. Requests with places of their own that are still queued are about to leave the queue.
 LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
   // A burst of a rare and slow kind cannot be answered in the usual time.
-  if (tick.queued > 0 && share.slow.count > (tick.inside + tick.queued - share.places) / 2)
+  if (tick.queued > 0 && share.slow.count > (tick.inside + tick.queued - share.places) / 3)
     usual = std::max(usual, share.slow.normal / std::max(1.0, share.slow.count));
   return {.answers = share.answers,
           .inside = std::max(0.0, tick.inside - share.places),

@@ -145,6 +145,61 @@ TEST(ServiceLimiter, FilesThatHaveBecomeWorkDoNotKeepPagesOut) {
   }
 }
 
+enum class Start : std::uint8_t { kIdleRoute, kIdlePort, kBesideVisitors };
+
+// Each burst follows the last answer of the one before.
+double RefusedOfBursts(double usual, const ModelledSite::Path& path, int burst, Start start) {
+  ModelledSite site;
+  site.workers = 1000;
+  site.page.seconds = usual;
+  site.timed_usual = start == Start::kIdlePort ? usual : 0;
+  site.visitors = start == Start::kIdlePort ? 0 : 5;
+  site.Run(25);
+  if (start != Start::kBesideVisitors) {
+    site.visitors = 0;
+    site.Run(5);
+    site.Rest(3.9);
+    site.Run(3);
+  }
+  double refused = 0;
+  for (int round = 0; round < 4; ++round) {
+    site.Come(path, burst);
+    for (double open = burst; open > 0;) {
+      ModelledSite::Seen seen = site.Run(0.1);
+      refused += seen.Refused();
+      open -= seen.answered[path.kind] + seen.refused[path.kind];
+    }
+  }
+  return refused;
+}
+
+TEST(ServiceLimiter, BurstsForANewSlowPathThatTheAppCanServeAreNotRefused) {
+  for (const double usual : {0.02, 0.1, 0.4, 1.0}) {
+    for (const double seconds : {0.3, 0.7, 1.2, 2.0, 3.0, 4.0}) {
+      for (const int burst : {15, 40, 100}) {
+        for (const Start start : {Start::kIdleRoute, Start::kIdlePort, Start::kBesideVisitors}) {
+          for (const char* kind : {"7", "7f"})
+            EXPECT_EQ(RefusedOfBursts(usual, {kind, seconds}, burst, start), 0)
+                << fmt::format("{} of kind {} that take {} s, usually {} s, start {}", burst, kind, seconds,
+                               usual, std::to_underlying(start));
+        }
+      }
+    }
+  }
+}
+
+TEST(ServiceLimiter, AStormIsRefusedWithinHalfASecond) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 2;
+    site.page.seconds = 0.04;
+    site.visitors = 0.5 * site.Capacity();
+    site.Run(4);
+    site.visitors = 6 * site.Capacity();
+    EXPECT_GT(site.Run(0.47).Refused(), 0) << "seed " << seed;
+  }
+}
+
 TEST(ServiceLimiter, ABoxThatJoinsInAStormKnowsThatASometimesSlowPageIsWork) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ModelledSite site(seed);
