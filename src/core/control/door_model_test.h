@@ -272,7 +272,7 @@ class ModelledSite {
     box.tick.cores = cores_;
     box.tick.door = door_;
     box.tick.timed = timed_usual;
-    if (timed_page > 0) box.tick.kinds[page.kind].timed = timed_page;
+    if (timed_page > 0 && box.tick.kinds.contains(page.kind)) box.tick.kinds[page.kind].timed = timed_page;
     box.tick.inside = box.inside - streams;
     box.tick.queued = static_cast<double>(box.queue.size());
     const ReplicaRequests each{.inside = box.tick.inside / box.replicas,

@@ -137,9 +137,10 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   double raised = std::min(kGrowth * working_, kGain * asked);
   // Slow answers cannot raise the limit before the queue's deadline. No request is refused without a sign of saturation.
   const double last_moment = 0.75 * ToSeconds(kQueueDeadline);
-  if (tick.answers.count > 0) keeps_up_ = round_.inside_seconds <= kGain * answers.normal;
+  if (tick.answers.Weight(tick.usual) > 0.5) keeps_up_ = round_.inside_seconds <= kGain * answers.normal;
+  const bool can_take_all = keeps_up_ || asked <= kUnhindered * tick.inside;
   if (!tick.has_refused && now - flushed_at_ >= last_moment &&
-      tick.usual >= (keeps_up_ ? last_moment / kGrowth : last_moment)) {
+      tick.usual >= (can_take_all ? last_moment / kGrowth : last_moment)) {
     raised = std::max(raised, asked);
     flushed_at_ = now;
   }

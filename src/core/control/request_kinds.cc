@@ -92,10 +92,22 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
     kind.first_at = now;
     if (now - std::exchange(held_up_at_, now) > mean / 2 && first_work_at_ < now) kind.unhindered = mean;
   }
-  const bool is_first = now - kind.first_at <= (kind.unhindered > 0 ? kTimely * kind.unhindered : 1);
+  // Requests that waited for the first ones take twice as long. Later ones that are as quick in a crowd show room for it.
+  const bool is_first = now - kind.first_at <= (kind.unhindered > 0 ? 0.8 * kind.unhindered : 1);
+  if (now - kind.first_at > kind.unhindered && mean < kTimely * kind.unhindered &&
+      kind.inside > kQuietInside) {
+    kind.unhindered = 0;
+    kind.learned = std::max(kind.learned, kGuessed);
+  }
+  // Until then, what a queue has let in may have waited inside. A quick first answer may have been quick by chance.
+  if (kind.unhindered > kStuckAfter && now - mean - queued_at_ < kStuckAfter) {
+    waiting = true;
+    quiet = false;
+  }
   if (waiting && kind.learned <= 1 && is_first) {
     kind.normal = GuessNormal(kind, is_asset);
     kind.learned = 1;
+    if (kind.unhindered > 0 && kind.inside + answers.count > inside_before_ / 2) RaiseUsual(kind.normal);
   } else if (quiet || (!waiting && kind.learned < (has_refused_ ? kQuietInside : kLearnedMax))) {
     kind.normal += (mean - kind.normal) * answers.count / (kind.learned + answers.count);
     kind.learned = std::min(kLearnedMax, kind.learned + answers.count);
@@ -122,7 +134,7 @@ void RequestKinds::RestoreNormal(double seconds, const AnswerTimes& answers, Kin
   if (!is_full || !is_slow || busy_ >= kBusyLeast || kind.normal >= kQuickShare * kind.former) return;
   kind.normal = kind.former;
   kind.latest = answers;
-  if (usual() < kind.normal) SetUsual(kind.normal);
+  RaiseUsual(kind.normal);
 }
 
 bool RequestKinds::IsContended() const { return has_refused_ || looked_at_ - queued_at_ <= kStaysAfter; }
@@ -228,20 +240,35 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
                  (kind.stalled || queued_at_ == now);
 }
 
+// What the door has learned in an overflow is less true: those requests waited behind the ones that the port had let pass.
+void RequestKinds::TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind) {
+  // The port has timed such a kind only after its overflow began. That fails for pages that share a processor.
+  const bool is_late = kind.seen_at > 0;
+  if (is_late && tick.cores >= kSharedCores) return;
+  kind.is_timed = true;
+  if (kind.learned > kGuessed && kind.role != Role::kHolds) return;
+  kind.normal = std::min(kPromptSeconds, measured.timed);
+  kind.learned = kQuietInside;
+  kind.former = kind.unhindered = 0;
+  if (kind.role == Role::kHolds && now - kind.seen_at > kPresumedAfter && kind.normal >= kStuckAfter)
+    kind.role = Role::kWork;
+  if (usual() < kQuickSeconds || (is_late && measured.open > (tick.inside + tick.queued) / 2))
+    RaiseUsual(kind.normal);
+}
+
 void RequestKinds::AddKinds(double now, const KindsTick& tick) {
   for (const auto& [name, measured] : tick.kinds) {
     Kind& kind = kinds_[name];
+    if (measured.timed > 0 && !kind.is_timed) TakeTimeOfPort(now, tick, measured, kind);
     kind.seen_at = now;
     if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;
-    if (measured.timed == 0 || kind.learned > 1) continue;
-    kind.normal = std::min(kPromptSeconds, measured.timed);
-    kind.learned = kQuietInside;
-    if (usual() < kQuickSeconds) SetUsual(kind.normal);
   }
-  if (usual() < kQuickSeconds && tick.timed >= kQuickSeconds) SetUsual(std::min(kPromptSeconds, tick.timed));
+  if (usual() < kQuickSeconds && tick.timed >= kQuickSeconds)
+    RaiseUsual(std::min(kPromptSeconds, tick.timed));
 }
 
-void RequestKinds::SetUsual(double seconds) {
+void RequestKinds::RaiseUsual(double seconds) {
+  if (usual() >= seconds) return;
   normal_sum_ = kQuietInside * seconds;
   normal_squares_ = normal_sum_ * seconds;
 }

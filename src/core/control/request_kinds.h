@@ -108,8 +108,8 @@ class RequestKinds {
     double normal = 0;   // seconds
     double learned = 0;  // The number of answers behind `normal`, up to a bound. 0: `normal` is unknown.
     double unhindered =
-        0;              // the time of its first answers, if no other work can have held them up; otherwise 0
-    double former = 0;  // the highest `normal` of the last minutes
+        0;  // the time of its first answers if nothing held them up, until the app shows room for a crowd
+    double former = 0;                      // the highest `normal` of the last minutes
     double calm_prompt = 0, calm_late = 0;  // about its last 64 answers outside an overload
     double usual_open = 0;
     double inside = 0;  // an estimate of its requests in the replicas
@@ -118,6 +118,7 @@ class RequestKinds {
     double refuting = 0;  // prompt answers since a request last stayed
     bool overtaken = false;
     bool stalled = false;
+    bool is_timed = false;          // by a published port
     double unfinished_seconds = 0;  // spent on answers that have not ended
     AnswerTimes latest{};           // the prompt answers of about the last 5 s
     OpenLevels levels{};
@@ -142,6 +143,7 @@ class RequestKinds {
   static constexpr double kQuickSeconds = 0.01;
   static double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
 
+  void TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind);
   void AddKinds(double now, const KindsTick& tick);
   void EstimateInside(double now, const KindsTick& tick);
   AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
@@ -160,7 +162,7 @@ class RequestKinds {
   AnswerTimes WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const;
   void AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
                        KindsShare& share) const;
-  void SetUsual(double seconds);
+  void RaiseUsual(double seconds);
   void Forget();
   std::string Text() const;
   void Adopt(std::string_view text);

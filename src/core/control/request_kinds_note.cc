@@ -41,7 +41,7 @@ void RequestKinds::Adopt(std::string_view text) {
     int normal_us = 0, usual_open = 0;
     if (words.size() < 3 || !ReadInteger(words[1], normal_us) || !ReadInteger(words[2], usual_open)) continue;
     const double normal = std::clamp(normal_us / 1e6, 0.0, kPromptSeconds);
-    if (words[0] == kUsualName && normal_sum_ == 0) SetUsual(normal);
+    if (words[0] == kUsualName && normal_sum_ == 0) RaiseUsual(normal);
     if (!IsKindName(words[0]) || kinds_.size() >= kRequestKindsMax) continue;
     Kind& kind = kinds_[std::string(words[0])];
     if (usual_open >= 0) {

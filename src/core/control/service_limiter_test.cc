@@ -188,6 +188,65 @@ TEST(ServiceLimiter, BurstsForANewSlowPathThatTheAppCanServeAreNotRefused) {
   }
 }
 
+TEST(ServiceLimiter, ANewPageWhoseTimesVaryIsLearnedFromBursts) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    for (const double seconds : {0.7, 1.2, 2.0}) {
+      ModelledSite site(seed);
+      site.workers = 1000;
+      site.page.seconds = 0.1;
+      site.visitors = 5;
+      site.Run(25);
+      Prng random(seed);
+      for (int round = 0; round < 3; ++round) {
+        for (int i = 0; i < 40; ++i) site.Come({"7", seconds * (0.6 + 0.8 * random.Unit())}, 1);
+        const double refused = site.Run(30).Refused();
+        if (round == 2) EXPECT_EQ(refused, 0) << seconds << " s, seed " << seed;
+      }
+    }
+  }
+}
+
+TEST(ServiceLimiter, ABurstThatWaitedInsideTheAppDoesNotSpoilTheNextStorm) {
+  for (const int workers : {2, 4, 8}) {
+    for (const double seconds : {0.2, 0.5, 0.7, workers > 2 ? 1.0 : 0.1}) {
+      for (const int burst : {0, 15, 30}) {
+        ModelledSite site;
+        site.workers = workers;
+        site.page.seconds = 0.05;
+        site.visitors = 2;
+        site.Run(30);
+        site.Come({"7", seconds}, burst);
+        site.Run(burst * seconds / workers + 4);
+        site.page = {"7", seconds};
+        site.visitors = 5 * site.Capacity();
+        site.Run(5);
+        EXPECT_GT(site.Run(30).whole, 0.8 * 30 * site.Capacity())
+            << fmt::format("{} workers, {} requests of {} s", workers, burst, seconds);
+      }
+    }
+  }
+}
+
+TEST(ServiceLimiter, ThePortsTimeOfANewPageMayComeAfterItsOverflow) {
+  for (const int burst : {0, 15}) {
+    ModelledSite site;
+    site.page.seconds = 1;
+    site.timed_usual = 0.05;
+    if (burst > 0) {
+      site.Bypass(11);
+      site.Come(site.page, burst);
+      site.Run(20);
+      site.timed_page = 1;
+    }
+    site.Bypass(11);
+    site.visitors = 5 * site.Capacity();
+    site.Run(0.5);
+    site.timed_page = 1;
+    site.Run(4.5);
+    EXPECT_GT(site.Run(30).whole, 0.9 * 30 * site.Capacity()) << burst << " in a burst before";
+  }
+}
+
 TEST(ServiceLimiter, AStormIsRefusedWithinHalfASecond) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ModelledSite site(seed);

@@ -94,6 +94,8 @@ std::string RenderOverflowWay() {
 }
 
 // The usual time is that of pages and not of assets: it rises quickly and falls slowly. It is learned while few wait and none overflows.
+// A path without a time also takes one from a connection that came before the overflow. Otherwise the door would take the
+// requests that wait behind those connections for long polls.
 // Any answer in another protocol ends the protection, until the port answers HTTP again.
 std::string RenderFirstAnswers() {
   return fmt::format(R"(  acl counted var(txn.path) -m found
@@ -102,8 +104,9 @@ std::string RenderFirstAnswers() {
   tcp-response content sc-set-gpt0(2) sc2_get_gpt0,sub(1) if counted {{ sc2_get_gpt0 gt 0 }}
   tcp-response content sc-inc-gpc1(1) if counted is_http
   tcp-response content sc-set-gpt0(1) 0 if {{ var(txn.usual) -m int gt 0 }} !counted {{ var(txn.head) -m found }} !is_http
-  tcp-response content set-var(txn.took) date(0,ms),sub(txn.began),add({0}) if {{ var(txn.began) -m found }} is_http {{ var(txn.awaited) -m int le 2 }} {{ sc1_gpc0_rate eq 0 }}
-  tcp-response content sc-set-gpt0(0) var(txn.took),div({1}),mul({1}) if counted teaches
+  tcp-response content set-var(txn.took) date(0,ms),sub(txn.began),add({0}) if {{ var(txn.began) -m found }} is_http {{ var(txn.awaited) -m int le 2 }}
+  tcp-response content sc-set-gpt0(0) var(txn.took),div({1}),mul({1}) if counted teaches {{ sc1_gpc0_rate eq 0 }} or counted teaches {{ sc0_get_gpt0 eq 0 }}
+  tcp-response content unset-var(txn.took) if {{ sc1_gpc0_rate gt 0 }}
   tcp-response content sc-set-gpt0(1) sc1_get_gpt0,add(txn.took),div(2) if teaches {{ sc1_get_gpt0,sub(txn.took) lt 0 }} {{ sc1_get_gpt0 gt 0 }}
   tcp-response content sc-set-gpt0(1) sc1_get_gpt0,mul(31),add(txn.took),div(32) if teaches {{ sc1_get_gpt0,sub(txn.took) gt 0 }}
   tcp-response content sc-set-gpt0(1) var(txn.took) if teaches {{ sc1_get_gpt0 eq 0 }}
