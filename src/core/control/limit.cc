@@ -139,8 +139,9 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   const double last_moment = 0.75 * ToSeconds(kQueueDeadline);
   if (tick.answers.Weight(tick.usual) > 0.5) keeps_up_ = round_.inside_seconds <= kGain * answers.normal;
   const bool can_take_all = keeps_up_ || asked <= kUnhindered * tick.inside;
-  if (!tick.has_refused && now - flushed_at_ >= last_moment &&
-      tick.usual >= (can_take_all ? last_moment / kGrowth : last_moment)) {
+  const bool is_too_slow = can_take_all ? tick.usual >= last_moment / kGrowth
+                                        : tick.usual >= last_moment && !tick.shares_processor;
+  if (!tick.has_refused && now - flushed_at_ >= last_moment && is_too_slow) {
     raised = std::max(raised, asked);
     flushed_at_ = now;
   }

@@ -61,9 +61,10 @@ struct LimitTick {
   double queued = 0;  // requests in the door's queue now
   double usual = 0;   // seconds that the service's work normally takes; 0: unknown
   std::uint32_t replicas = 1;
-  bool computes = false;     // The replicas use the processor, so their requests do not hang.
-  bool is_bypassed = false;  // A published port has let requests in before these.
-  bool has_refused = false;  // within kOverloadEcho
+  bool computes = false;          // The replicas use the processor, so their requests do not hang.
+  bool shares_processor = false;  // as KindsTick::SharesProcessor
+  bool is_bypassed = false;       // A published port has let requests in before these.
+  bool has_refused = false;       // within kOverloadEcho
 };
 
 class ConcurrencyLimit {

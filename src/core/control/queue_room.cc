@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/control/limit.h"
+
 namespace hs {
 
 namespace {
@@ -22,13 +24,17 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const double seconds = seen_ ? ToSeconds(now - last_) : 0;
   const bool waits = tick.queued > 0;
   if (!seen_ || waits == stands_) other_since_ = now;
-  if (now - other_since_ >= kLastsLongEnough) {
+  // Between two answers of a slow site, a short queue is often empty.
+  const double pause = short_ ? std::min(kGain * tick.usual, kMemory) : 0;
+  if (now - other_since_ >= kLastsLongEnough && ToSeconds(now - other_since_) >= pause) {
     stands_ = waits;
     other_since_ = now;
   }
   seen_ = true;
   last_ = now;
   if (tick.completed > 0 || tick.inside == 0 || answered_at_ == Time{}) answered_at_ = now;
+  // An idle box looks again within a second of the next request.
+  if (seconds > kMemory) answered_at_ = std::max(answered_at_, now - 1s);
   if (seconds <= 0) return room_;
   const double fade = std::exp(-seconds / kMemory);
   seconds_ = seconds_ * fade + seconds;
@@ -51,7 +57,11 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const bool is_left = tick.door.arrivals > kSeenShare * rate
                            ? tick.door.departures > kLeftShare * std::min(rate, tick.door.arrivals)
                            : stood_answers_ > kStoodAnswers && tick.queued > kBacklogSeconds * rate;
-  short_ = stands_ && !unknown && (short_ || (!tick.open && (tick.queued > backlog || is_left)));
+  const bool is_swamped =
+      tick.works_for_port &&
+      (short_ || ToSeconds(silence) >= std::max(ToSeconds(kQueueDeadline), kTimely * tick.usual));
+  const bool is_overloaded = !unknown && (short_ || (!tick.open && (tick.queued > backlog || is_left)));
+  short_ = stands_ && (is_overloaded || is_swamped);
   room_ = static_cast<std::uint32_t>(std::clamp<double>(room, short_ ? kRoomMin : kRoomAtFirst, kRoomMax));
   return room_;
 }

@@ -11,6 +11,7 @@
 // - The queue counts as standing after 200 ms without being empty, until it has been empty for 200 ms.
 // - A standing queue is cut only when it holds 0.8 to 2 s of work or its clients seem to leave, and the limit is not about to rise.
 //   A service that answers nothing keeps kRoomAtFirst for 10 s: its first answers may not be due yet.
+//   Behind a port, a processor in use shortens that to the deadline: without refusals, the port would let more requests pass.
 // - The room is never below kRoomMin, so that a stalled service finds requests waiting when it recovers.
 // - While the room is short, HAProxy serves the newest first. Requests that came before the room shrank wait until the deadline, behind all others.
 //   They take none of the room: HAProxy counts those that came later (runtime/door/admission.h).
@@ -40,6 +41,8 @@ struct QueueTick {
   double queued = 0;  // requests in the queue now
   // The concurrency limit may still rise (ConcurrencyLimit::open).
   bool open = false;
+  bool works_for_port =
+      false;         // The replicas' processor is in use, and a published port has let requests pass.
   double usual = 0;  // as LimitTick::usual
   DoorClients door{};
 };

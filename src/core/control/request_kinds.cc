@@ -24,9 +24,7 @@ constexpr double kRefutingAnswers = 20;
 constexpr double kUsualMemory = 60;
 constexpr double kFormerMemory = 600;
 constexpr double kBusyLeast = 0.75;  // workers
-constexpr double kSharedCores =
-    0.25;                           // From this use on, requests may be waiting for each other's processor.
-constexpr double kLateShare = 0.1;  // of a kind's answers, from which on it is not mostly work
+constexpr double kLateShare = 0.1;   // of a kind's answers, from which on it is not mostly work
 constexpr double kOpenMemory = 3600;
 constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
 
@@ -72,7 +70,7 @@ bool RequestKinds::MayHoldUpOthers(const KindsTick& tick) const {
     return work.count > 0 && kind.role == Role::kWork && kind.learned > 0 &&
            (kind.learned <= kGuessed || work.Stretch() > kTimely);
   };
-  return has_refused_ || tick.cores >= kSharedCores || std::ranges::any_of(tick.kinds, is_in_doubt);
+  return has_refused_ || tick.SharesProcessor() || std::ranges::any_of(tick.kinds, is_in_doubt);
 }
 
 // Returns the normal time of a kind whose first answers came while requests waited.
@@ -244,7 +242,7 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
 void RequestKinds::TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind) {
   // The port has timed such a kind only after its overflow began. That fails for pages that share a processor.
   const bool is_late = kind.seen_at > 0;
-  if (is_late && tick.cores >= kSharedCores) return;
+  if (is_late && tick.SharesProcessor()) return;
   kind.is_timed = true;
   if (kind.learned > kGuessed && kind.role != Role::kHolds) return;
   kind.normal = std::min(kPromptSeconds, measured.timed);
@@ -369,7 +367,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     const auto found = tick.kinds.find(name);
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
     const AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
-    if (tick.cores >= kSharedCores) kind.unhindered = 0;
+    if (tick.SharesProcessor()) kind.unhindered = 0;
     if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
     RestoreNormal(seconds, answers, kind);
     ChooseRole(now, answers, presumed_after, kind);

@@ -60,6 +60,8 @@ struct KindsTick {
   DoorClients door{};
 
   bool Computes() const { return cores >= 0.05; }
+  // Returns whether requests may be waiting for each other's processor.
+  bool SharesProcessor() const { return cores >= 0.25; }
 };
 
 // How the door treats the requests of one kind.

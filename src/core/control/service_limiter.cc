@@ -16,6 +16,7 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
           .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
           .usual = usual,
           .computes = tick.Computes(),
+          .shares_processor = tick.SharesProcessor(),
           .is_bypassed = tick.timed > 0 || std::ranges::any_of(tick.kinds, [](const auto& kind) {
                            return kind.second.timed > 0;
                          })};
@@ -28,6 +29,7 @@ QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open, D
           .inside = work.inside,
           .queued = std::max(std::min(1.0, work.queued), work.queued - share.quick),
           .open = open,
+          .works_for_port = work.is_bypassed && work.shares_processor,
           .usual = work.usual,
           .door = door};
 }

@@ -247,6 +247,55 @@ TEST(ServiceLimiter, ThePortsTimeOfANewPageMayComeAfterItsOverflow) {
   }
 }
 
+// The port's time may stem from a crowd, and the port lets more pages pass unless the door refuses some.
+TEST(ServiceLimiter, PagesThatAPortLetPassMayKeepTheProcessorBusyForLong) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    for (const double timed : {0.4, 0.8, 3.1}) {
+      SCOPED_TRACE(fmt::format("timed at {} s, seed {}", timed, seed));
+      ModelledSite site(seed);
+      site.workers = 1;
+      site.computes = true;
+      site.page.seconds = 0.4;
+      site.timed_page = timed;
+      site.Bypass(15);
+      site.visitors = 5 * site.Capacity();
+      ModelledSite::Seen first = site.Run(5);
+      EXPECT_LT(first.inside_max, 15 + 8);
+      EXPECT_GT(first.Refused(), 0);
+      if (timed < 1) EXPECT_GT(site.Run(35).whole, 0.7 * 35 * site.Capacity());
+    }
+  }
+}
+
+// Returns the room after a look every 100 ms.
+std::uint32_t RoomAfter(Duration length, const QueueTick& tick, QueueRoom& room, Time& now) {
+  for (const Time end = now + length; now < end;) room.Step(now += 100ms, tick);
+  return room.room();
+}
+
+TEST(ServiceLimiter, ASilentServiceBehindAPortGetsAShortQueueIfItComputes) {
+  for (const bool works_for_port : {false, true}) {
+    QueueRoom room;
+    Time now = Time{} + 1s;
+    RoomAfter(1s, {}, room, now);
+    now += 1min;
+    const QueueTick full{
+        .inside = 4, .queued = 9, .open = true, .works_for_port = works_for_port, .usual = 0.5};
+    EXPECT_EQ(RoomAfter(1500ms, full, room, now), kRoomAtFirst);
+    EXPECT_EQ(RoomAfter(2s, full, room, now), works_for_port ? kRoomMin : kRoomAtFirst);
+  }
+}
+
+TEST(ServiceLimiter, TheShortQueueOfASlowSiteOutlastsAnEmptyMoment) {
+  QueueRoom room;
+  Time now = Time{} + 1s;
+  QueueTick tick{.completed = 0.2, .inside = 3, .queued = 30, .usual = 0.5};
+  EXPECT_EQ(RoomAfter(3s, tick, room, now), kRoomMin);
+  tick.queued = 0;
+  EXPECT_EQ(RoomAfter(500ms, tick, room, now), kRoomMin);
+  EXPECT_EQ(RoomAfter(1s, tick, room, now), kRoomAtFirst);
+}
+
 TEST(ServiceLimiter, AStormIsRefusedWithinHalfASecond) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ModelledSite site(seed);

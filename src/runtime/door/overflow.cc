@@ -31,7 +31,7 @@ std::string NamesFolderBeside(const DoorConfig& door) {
 }
 
 // In `ports`, gpt0 is the usual time of a first answer, gpc0 counts overflows and refusals, and gpc1 first answers, also
-// those of the door. In `awaited`, gpt0 counts the waiting connections. In `paths`, gpt0 is the time of the last first answer.
+// those of the door. In `awaited`, gpt0 counts the waiting connections. In `paths`, gpt0 is the time of a first answer.
 std::string RenderOverflowSections(const DoorConfig& config) {
   return fmt::format(R"(backend ports
   stick-table type string len 200 size 4k store gpt0,gpc0,gpc0_rate(5s),gpc1,gpc1_rate({}s)
@@ -44,7 +44,7 @@ backend {}overflow
   mode tcp
   tcp-response inspect-delay 5s
   tcp-response content sc-inc-gpc0(1) if {{ res.payload(9,3) -m str 503 }}
-  tcp-response content sc-inc-gpc1(1) unless {{ res.payload(9,3) -m str 503 }}
+  tcp-response content sc-inc-gpc1(1) if {{ res.payload(9,1) -m found }} !{{ res.payload(9,3) -m str 503 }}
   server it unix@{} send-proxy-v2 proxy-v2-options unique-id
 
 )",
@@ -94,6 +94,7 @@ std::string RenderOverflowWay() {
 }
 
 // The usual time is that of pages and not of assets: it rises quickly and falls slowly. It is learned while few wait and none overflows.
+// The time of one path rises by at most an eighth and falls quickly, since a few visitors who come together make each other wait.
 // A path without a time also takes one from a connection that came before the overflow. Otherwise the door would take the
 // requests that wait behind those connections for long polls.
 // Any answer in another protocol ends the protection, until the port answers HTTP again.
@@ -105,7 +106,11 @@ std::string RenderFirstAnswers() {
   tcp-response content sc-inc-gpc1(1) if counted is_http
   tcp-response content sc-set-gpt0(1) 0 if {{ var(txn.usual) -m int gt 0 }} !counted {{ var(txn.head) -m found }} !is_http
   tcp-response content set-var(txn.took) date(0,ms),sub(txn.began),add({0}) if {{ var(txn.began) -m found }} is_http {{ var(txn.awaited) -m int le 2 }}
-  tcp-response content sc-set-gpt0(0) var(txn.took),div({1}),mul({1}) if counted teaches {{ sc1_gpc0_rate eq 0 }} or counted teaches {{ sc0_get_gpt0 eq 0 }}
+  acl was_timed sc0_get_gpt0 gt 0
+  tcp-response content set-var(txn.most) sc0_get_gpt0,mul(9),div(8),add({1}) if counted was_timed
+  tcp-response content set-var(txn.took) var(txn.most) if teaches {{ var(txn.most),sub(txn.took) lt 0 }}
+  tcp-response content set-var(txn.took) sc0_get_gpt0,add(txn.took),div(2) if counted teaches {{ sc0_get_gpt0,sub(txn.took) gt 0 }}
+  tcp-response content sc-set-gpt0(0) var(txn.took),div({1}),mul({1}) if counted teaches {{ sc1_gpc0_rate eq 0 }} or counted teaches !was_timed
   tcp-response content unset-var(txn.took) if {{ sc1_gpc0_rate gt 0 }}
   tcp-response content sc-set-gpt0(1) sc1_get_gpt0,add(txn.took),div(2) if teaches {{ sc1_get_gpt0,sub(txn.took) lt 0 }} {{ sc1_get_gpt0 gt 0 }}
   tcp-response content sc-set-gpt0(1) sc1_get_gpt0,mul(31),add(txn.took),div(32) if teaches {{ sc1_get_gpt0,sub(txn.took) gt 0 }}
