@@ -105,6 +105,16 @@ class Storm(ClusterCase):
         seconds = self.seconds_of(self.visitors(doors, "--page", "/compute/viral", "--patience", "5", "50:12"))
         self.assertGreater(sum(second["served"] for second in seconds[6:12]), 0.5 * 6 / 0.3, seconds)
 
+    @long_only
+    def test_a_crowd_in_calm_does_not_spoil_the_storm_behind_a_port(self):
+        doors = [self.published_door(), self.cluster.nodes[1].door.rpartition(":")[0] + ":7650"]
+        for door in doors * 3:
+            self.cluster.wait(lambda: get(door, "/compute")[0] == 200, PATIENCE, "the port answers")  # noqa: B023
+        with ThreadPoolExecutor(6) as clients:
+            self.assertEqual(list(clients.map(lambda door: get(door, "/compute")[0], doors * 3)), [200] * 6)
+        seconds = self.seconds_of(self.visitors(doors, "--page", "/compute", "20:25"))
+        self.assertGreater(sum(second["served"] for second in seconds[10:25]), 0.7 * 15 / 0.3, seconds)
+
     def test_a_flooding_address_is_refused_before_other_visitors(self):
         doors = self.routed_doors()
         ordinary = self.visitors(doors, f"{CAPACITY // 2}:{CALM + STORM}")
