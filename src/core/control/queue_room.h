@@ -9,6 +9,7 @@
 // the replica if that is longer. For any other queue, the room is at least kRoomAtFirst.
 //
 // - The queue counts as standing after 200 ms without being empty, until it has been empty for 200 ms.
+//   A short queue must be empty for two normal times, up to 1 s.
 // - A standing queue is cut only when it holds 0.8 to 2 s of work or its clients seem to leave, and the limit is not about to rise.
 //   A service that answers nothing keeps kRoomAtFirst for 10 s: its first answers may not be due yet.
 //   Behind a port, a processor in use shortens that to the deadline: without refusals, the port would let more requests pass.
@@ -41,8 +42,8 @@ struct QueueTick {
   double queued = 0;  // requests in the queue now
   // The concurrency limit may still rise (ConcurrencyLimit::open).
   bool open = false;
-  bool works_for_port =
-      false;         // The replicas' processor is in use, and a published port has let requests pass.
+  // The replicas' processor is in use, and a published port has let requests pass.
+  bool works_for_port = false;
   double usual = 0;  // as LimitTick::usual
   DoorClients door{};
 };
