@@ -250,7 +250,7 @@ TEST(ServiceLimiter, ThePortsTimeOfANewPageMayComeAfterItsOverflow) {
 // The port's time may stem from a crowd, and the port lets more pages pass unless the door refuses some.
 TEST(ServiceLimiter, PagesThatAPortLetPassMayKeepTheProcessorBusyForLong) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    for (const double timed : {0.4, 0.8, 3.1}) {
+    for (const double timed : {0.4, 0.8, 1.3, 3.1}) {
       SCOPED_TRACE(fmt::format("timed at {} s, seed {}", timed, seed));
       ModelledSite site(seed);
       site.workers = 1;
