@@ -92,22 +92,33 @@ SpecHash VersionReplaced(const VersionScene& scene) {
   return std::ranges::max_element(counts, {}, rank)->first;
 }
 
-WatchedVersion RecordOf(const VersionScene& scene, SpecHash old) {
-  const AnswerCounts counts = scene.answers.Sum(old, scene.now - kAnswersKept);
-  const AnswerCounts recent = scene.answers.Sum(old, scene.now - kRateSpan);
+void RecordOldAnswers(const VersionScene& scene, WatchedVersion& note) {
+  const AnswerCounts counts = scene.answers.Sum(note.before, scene.now - kAnswersKept);
+  const AnswerCounts recent = scene.answers.Sum(note.before, scene.now - kRateSpan);
   const bool quick_errors = !ShowsSpeed(counts) || !ShowsSpeed(recent);
   const std::size_t slow_class = quick_errors ? kTimeClasses : SlowClass(counts, scene.service.spec.outliers);
+  note.requests = counts.requests;
+  note.failed = counts.errors;
+  note.slow = SlowOf(counts, slow_class).bad;
+  note.slow_class = static_cast<std::uint32_t>(slow_class);
+  note.served_per_minute = ServedPerMinute(scene, note.before);
+  note.rejected = counts.client_errors;
+}
+
+// A quiet site may get its first visitors during the rollout. An outage in that time must not become the record.
+bool HasBetterRecord(const VersionScene& scene, const WatchedVersion& note) {
+  const AnswerCounts counts = scene.answers.Sum(note.before, scene.now - kAnswersKept);
+  return counts.requests >= (note.requests == 0 ? 1 : kRecordRequestsMin) &&
+         UnansweredOf(counts).share() < kGrossExcess;
+}
+
+WatchedVersion RecordOf(const VersionScene& scene, SpecHash old) {
   WatchedVersion note{.version = scene.service.hash,
                       .before = old,
                       .since_ms = scene.wall_ms,
-                      .requests = counts.requests,
-                      .failed = counts.errors,
-                      .slow = SlowOf(counts, slow_class).bad,
-                      .slow_class = static_cast<std::uint32_t>(slow_class),
-                      .served_per_minute = ServedPerMinute(scene, old),
-                      .rejected = counts.client_errors,
                       .restarted = IsOnlyRestarted(scene, old),
                       .unproven = true};
+  RecordOldAnswers(scene, note);
   if (scene.services != nullptr) RecordCallers(scene, *scene.services, note);
   return note;
 }
@@ -396,6 +407,7 @@ std::optional<WorseAnswers> VersionTrial::FindPartialFailure(const VersionScene&
 
 SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Serving& serving) {
   ExcuseSlowStarts(scene);
+  if (!HasRecord() && HasBetterRecord(scene, note_)) RecordOldAnswers(scene, note_);
   SideBySide::Outcome seen;
   if (side_by_side_ && (serving.old > 0 || state_ == TrialState::kComparing))
     seen = side_by_side_->Step(scene, note_.slow_class);

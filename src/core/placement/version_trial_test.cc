@@ -439,6 +439,38 @@ TEST_F(Trials, AVersionThatAnswersOnly404IsWorse) {
   EXPECT_TRUE(outcome_.fallback.value_or(FallbackDoc{}).cause.contains("(100 %) with 404"));
 }
 
+TEST_F(Trials, AVersionThatAnswersOnly404IsWorseAlsoIfTheFirstVisitorsComeDuringTheRollout) {
+  const int per_sample = std::exchange(per_sample_, 0);
+  behave_ = [](bool is_new, std::uint64_t) { return Answer{.status = is_new ? 404 : 0}; };
+  Deploy();
+  per_sample_ = per_sample;
+  Run(20s);
+  EXPECT_EQ(told_, "version.worse ");
+  EXPECT_TRUE(outcome_.fallback);
+}
+
+TEST_F(Trials, AFewVisitorsDuringTheRolloutOfAQuietSiteAreARecord) {
+  per_sample_ = 0;
+  behave_ = [](bool is_new, std::uint64_t) { return Answer{.status = is_new ? 404 : 0}; };
+  Deploy();
+  per_sample_ = 1;
+  Run(1s);
+  ReplaceAll();
+  Run(2min);
+  EXPECT_EQ(told_, "version.worse ");
+}
+
+TEST_F(Trials, AScannerThatComesDuringTheRolloutOfAQuietSiteCondemnsNothing) {
+  const int per_sample = std::exchange(per_sample_, 0);
+  behave_ = [](bool, std::uint64_t) { return Answer{.status = 404}; };
+  Deploy();
+  per_sample_ = per_sample;
+  Run(1min);
+  ReplaceAll();
+  Run(3min);
+  EXPECT_FALSE(told_.contains("worse"));
+}
+
 TEST_F(Trials, Status404IsGoodWhereTheOldVersionGaveItToo) {
   behave_ = [](bool, std::uint64_t) { return Answer{.status = 404}; };
   RollOutWell();
