@@ -54,6 +54,16 @@ std::uint32_t CountHeldPolls(const AnswerHistory& history) {
   return static_cast<std::uint32_t>(std::max(0.0, held));
 }
 
+// Returns whether requests have queued for a second without a break, in the last 30 s.
+bool WasOverloaded(const AnswerHistory& history) {
+  Time queued_since = kNever;
+  for (const AnswerHistory::Entry& entry : history.exact) {
+    queued_since = entry.crowded ? std::min(queued_since, entry.at) : kNever;
+    if (entry.crowded && entry.at - queued_since >= 1s) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool MayBeItsUsers(const OutlierCase& of, Symptom symptom) {
@@ -103,11 +113,14 @@ bool MayBeItsBox(const OutlierCase& of, const OutlierEvidence& found, Time from)
   return lately.all > 0 && lately.share() < 0.8;
 }
 
-// In an overload, doors do not give each box the same mix of pages and assets.
+// In an overload, doors do not give each box the same mix of pages and assets, and each box has its own limit.
+// A queue at this replica alone may also be the work of its sickness.
 bool MayOnlyGetPages(const OutlierCase& of, const OutlierEvidence& found, Time from) {
   const AnswerCounts own = of.own.Sum(from);
-  if (CountTimed(own) == 0 || std::ranges::none_of(of.own.exact, &AnswerHistory::Entry::crowded))
-    return false;
+  if (CountTimed(own) == 0) return false;
+  if (std::ranges::any_of(of.peers, [](const AnswerHistory* peer) { return WasOverloaded(*peer); }))
+    return true;
+  if (std::ranges::none_of(of.own.exact, &AnswerHistory::Entry::crowded)) return false;
   std::size_t median = found.slow_class;
   while (median + 1 < kTimeClasses && SlowOf(own, median + 1).share() >= 0.5) ++median;
   Proportion alike{};

@@ -20,7 +20,8 @@ bool MayOnlyHoldPolls(const OutlierCase& of, Time from);
 bool MayBeCold(const OutlierCase& of, const OutlierEvidence& found, Time from);
 bool MayBeItsBox(const OutlierCase& of, const OutlierEvidence& found, Time from);
 
-// Returns whether the replica has had a queue, and its slow responses are like those of a tenth of its peers'.
+// Returns whether the replica responds, and an overload explains its times: a peer has had a lasting queue, or the
+// replica has had a queue and its slow responses are like those of a tenth of its peers'.
 bool MayOnlyGetPages(const OutlierCase& of, const OutlierEvidence& found, Time from);
 
 // Returns whether the replica is still in its warm-up period and has had no successful response. Replacing it
