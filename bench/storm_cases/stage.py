@@ -160,5 +160,7 @@ class Stage(contextlib.ExitStack):
     def interventions(self, pids_before: list[int]) -> dict[str, int]:
         """What overload alone must not cause."""
         kinds = collections.Counter(event["kind"] for event in self.cluster.cli("events", "-n", "5000", parse=True))
-        return {"restarts": sum(not is_running(pid) for pid in pids_before), "ejections": kinds["replica.ejected"],
-                "rollbacks": kinds["rollout.back"]}
+        restarts = sum(not is_running(pid) for pid in pids_before)
+        if kinds["scale.down"]:  # That may have stopped the first replica.
+            restarts = kinds["replica.backoff"] + kinds["replica.unhealthy"]
+        return {"restarts": restarts, "ejections": kinds["replica.ejected"], "rollbacks": kinds["rollout.back"]}
