@@ -47,6 +47,8 @@ class Rollouts(HashedSite):
         self.cluster.deploy(self.site(route, "old"))
         load = self.load(self.cluster.nodes[0], rate=30).start()
         self.addCleanup(load.stop)
+        self.cluster.wait(lambda: any(row.get("completions_s", 0) > 0 for row in self.cluster.cli("top", parse=True)["services"]),
+                          PATIENCE, "the site has visitors")
         old = self.serving()
         self.cluster.cli("deploy", "--no-wait", "-f", self.site(route, "new", "BROKEN: 1"))
         self.cluster.wait(lambda: self.serving() - old, PATIENCE, "a new replica serves")

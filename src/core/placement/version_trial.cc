@@ -105,11 +105,11 @@ void RecordOldAnswers(const VersionScene& scene, WatchedVersion& note) {
   note.rejected = counts.client_errors;
 }
 
-// A quiet site may get its first visitors during the rollout. An outage in that time must not become the record.
-bool HasBetterRecord(const VersionScene& scene, const WatchedVersion& note) {
-  const AnswerCounts counts = scene.answers.Sum(note.before, scene.now - kAnswersKept);
-  return counts.requests >= (note.requests == 0 ? 1 : kRecordRequestsMin) &&
-         UnansweredOf(counts).share() < kGrossExcess;
+// A quiet site may get its first visitors during the rollout. They count only beside the new version, which then gets such
+// requests too. An outage in that time must not become the record.
+bool HasEarnedRecord(const VersionScene& scene, SpecHash old, Time beside_since) {
+  const AnswerCounts counts = scene.answers.Sum(old, beside_since);
+  return counts.requests >= kRecordRequestsMin && UnansweredOf(counts).share() < kGrossExcess;
 }
 
 WatchedVersion RecordOf(const VersionScene& scene, SpecHash old) {
@@ -407,7 +407,8 @@ std::optional<WorseAnswers> VersionTrial::FindPartialFailure(const VersionScene&
 
 SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Serving& serving) {
   ExcuseSlowStarts(scene);
-  if (!HasRecord() && HasBetterRecord(scene, note_)) RecordOldAnswers(scene, note_);
+  if (!HasRecord() && serving.old > 0 && HasEarnedRecord(scene, note_.before, first_at_))
+    RecordOldAnswers(scene, note_);
   SideBySide::Outcome seen;
   if (side_by_side_ && (serving.old > 0 || state_ == TrialState::kComparing))
     seen = side_by_side_->Step(scene, note_.slow_class);

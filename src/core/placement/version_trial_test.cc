@@ -449,15 +449,19 @@ TEST_F(Trials, AVersionThatAnswersOnly404IsWorseAlsoIfTheFirstVisitorsComeDuring
   EXPECT_TRUE(outcome_.fallback);
 }
 
-TEST_F(Trials, AFewVisitorsDuringTheRolloutOfAQuietSiteAreARecord) {
+TEST_F(Trials, AVisitWhileTheNewVersionStartsDoesNotLetAScannerCondemnIt) {
   per_sample_ = 0;
-  behave_ = [](bool is_new, std::uint64_t) { return Answer{.status = is_new ? 404 : 0}; };
   Deploy();
-  per_sample_ = 1;
-  Run(1s);
+  replicas_.pop_back();
+  per_sample_ = 25;
+  Run(250ms);
+  per_sample_ = 0;
+  Run(5s);
   ReplaceAll();
-  Run(2min);
-  EXPECT_EQ(told_, "version.worse ");
+  per_sample_ = 1;
+  behave_ = [](bool, std::uint64_t) { return Answer{.status = 404}; };
+  Run(3min);
+  EXPECT_FALSE(told_.contains("worse"));
 }
 
 TEST_F(Trials, AScannerThatComesDuringTheRolloutOfAQuietSiteCondemnsNothing) {
