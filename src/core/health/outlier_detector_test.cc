@@ -59,21 +59,21 @@ TEST(OutlierDetector, AReplicaThatGetsThePagesOfAnOverloadStaysUnlessTheyAreSlow
 }
 
 // In a storm the queue moves from box to box, and a page may have dozens of assets.
-TEST(OutlierDetector, NoReplicaIsEjectedForItsTimesUntilTheOverloadOfItsPeersIsOver) {
+TEST(OutlierDetector, AQueueAtItsPeersExcusesASlowReplicaForAsLongAsItLasted) {
   ReplicaSample mixed = QuickSample(30, 0), pages = QuickSample(0, 0);
   mixed.counts.requests += mixed.counts.timed[TimeClassOf(300ms)] = 1;
   pages.counts.requests = pages.counts.timed[TimeClassOf(2s)] = 4;
   ReplicaSample queued = mixed;
   queued.crowded = true;
-  for (const Duration queue : {600ms, 3000ms}) {
+  for (const Duration queue : {2s, 12s}) {
     WatchedReplica replica;
     replica.Run(20s, mixed, mixed);
     replica.Run(queue, mixed, queued);
     const Time calm_since = replica.now;
     replica.RunUntilTold(pages, mixed);
     EXPECT_EQ(replica.told, "replica.ejected ");
-    EXPECT_EQ(replica.now - calm_since >= 25s, queue > 1s);
-    EXPECT_LT(replica.now - calm_since, 35s);
+    EXPECT_GE(replica.now - calm_since, queue - 1s);
+    EXPECT_LE(replica.now - calm_since, queue + 3s);
   }
 }
 

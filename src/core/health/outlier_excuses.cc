@@ -54,12 +54,12 @@ std::uint32_t CountHeldPolls(const AnswerHistory& history) {
   return static_cast<std::uint32_t>(std::max(0.0, held));
 }
 
-// Returns whether requests have queued for a second without a break, in the last 30 s.
-bool WasOverloaded(const AnswerHistory& history) {
-  Time queued_since = kNever;
-  for (const AnswerHistory::Entry& entry : history.exact) {
-    queued_since = entry.crowded ? std::min(queued_since, entry.at) : kNever;
-    if (entry.crowded && entry.at - queued_since >= 1s) return true;
+// Returns whether requests have queued for most of some span that ends now, and is longer than a second.
+bool WasOverloaded(const AnswerHistory& history, Time now) {
+  int balance = 0;
+  for (auto entry = history.exact.rbegin(); entry != history.exact.rend(); ++entry) {
+    balance += entry->crowded ? 1 : -1;
+    if (balance > 0 && now - entry->at >= 1s) return true;
   }
   return false;
 }
@@ -118,7 +118,7 @@ bool MayBeItsBox(const OutlierCase& of, const OutlierEvidence& found, Time from)
 bool MayOnlyGetPages(const OutlierCase& of, const OutlierEvidence& found, Time from) {
   const AnswerCounts own = of.own.Sum(from);
   if (CountTimed(own) == 0) return false;
-  if (std::ranges::any_of(of.peers, [](const AnswerHistory* peer) { return WasOverloaded(*peer); }))
+  if (std::ranges::any_of(of.peers, [&](const AnswerHistory* peer) { return WasOverloaded(*peer, of.now); }))
     return true;
   if (std::ranges::none_of(of.own.exact, &AnswerHistory::Entry::crowded)) return false;
   std::size_t median = found.slow_class;
