@@ -7,6 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import binary_path
+from load import Load
 from support import HERE, PATIENCE, ClusterCase, get, long_only
 
 CAPACITY = 20  # pages a second
@@ -97,6 +98,15 @@ class Storm(ClusterCase):
     @long_only
     def test_bursts_for_a_new_slow_page_that_the_app_can_serve_are_not_refused(self):
         self.assert_serves_bursts(self.published_door(), "/wait/new")
+
+    @long_only
+    def test_a_page_that_has_become_slower_is_not_refused_below_capacity_behind_a_port(self):
+        door = self.published_door()
+        paths = ["/cache/600", *["/query"] * 100, "/cache/0", *["/query"] * 3]
+        self.assertEqual({get(door, path)[0] for path in paths}, {200})
+        with Load(f"http://{door}/query", rate=20, timeout=10) as load:
+            time.sleep(15)
+            self.assert_none_failed(load.stop(), least=200)
 
     def test_a_new_page_whose_requests_share_a_processor_is_no_long_poll(self):
         doors = self.routed_doors()

@@ -21,6 +21,8 @@ constexpr int kExplainedTimes = 3, kAnswersMemorySeconds = 5;
 constexpr int kFirstAnswerLeastMs = 2;
 // A quicker path is no work, and a slower one may be a long poll.
 constexpr int kTimedLeastMs = 10, kTimedMostMs = 4600;
+// A storm is answered in about twice the time that is taken for normal. Up to this one, a wrong time makes no answer too late.
+constexpr int kBelievedMs = 450;
 
 }  // namespace
 
@@ -83,6 +85,7 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content track-sc0 var(txn.path) table paths if asks
   tcp-request content track-sc2 var(txn.period) table awaited if asks
   tcp-request content sc-set-gpt0(2) sc2_get_gpt0,add(1) if asks
+  tcp-request content set-var(txn.answered) sc1_get_gpc1 if asks {{ var(txn.awaited) -m int eq 0 }}
   tcp-request content set-var(txn.began) date(0,ms) if asks or !answers_http
 )raw",
                      service, kOverflowPeriodSeconds, kAwaitedWorkMs, kAwaitedLeast,
@@ -94,7 +97,8 @@ std::string RenderOverflowWay() {
 }
 
 // The usual time is that of pages and not of assets: it rises quickly and falls slowly. It is learned while few wait and none overflows.
-// The time of one path rises by at most an eighth and falls quickly, since a few visitors who come together make each other wait.
+// A few visitors who come together make each other wait. So the time of one path falls quickly, and above kBelievedMs it rises by
+// at most an eighth, unless the connection was the only one.
 // A path without a time also takes one from a connection that came before the overflow. Otherwise the door would take the
 // requests that wait behind those connections for long polls.
 // Any answer in another protocol ends the protection, until the port answers HTTP again.
@@ -107,7 +111,9 @@ std::string RenderFirstAnswers() {
   tcp-response content sc-set-gpt0(1) 0 if {{ var(txn.usual) -m int gt 0 }} !counted {{ var(txn.head) -m found }} !is_http
   tcp-response content set-var(txn.took) date(0,ms),sub(txn.began),add({0}) if {{ var(txn.began) -m found }} is_http {{ var(txn.awaited) -m int le 2 }}
   acl was_timed sc0_get_gpt0 gt 0
-  tcp-response content set-var(txn.most) sc0_get_gpt0,mul(9),div(8),add({1}) if counted was_timed
+  tcp-response content set-var(txn.most) sc0_get_gpt0,mul(9),div(8) if counted was_timed
+  tcp-response content set-var(txn.most) int({3}) if {{ var(txn.most) -m int lt {3} }}
+  tcp-response content unset-var(txn.most) if {{ sc1_get_gpc1,sub(txn.answered) eq 1 }} {{ sc2_get_gpt0 eq 0 }}
   tcp-response content set-var(txn.took) var(txn.most) if teaches {{ var(txn.most),sub(txn.took) lt 0 }}
   tcp-response content set-var(txn.took) sc0_get_gpt0,add(txn.took),div(2) if counted teaches {{ sc0_get_gpt0,sub(txn.took) gt 0 }}
   tcp-response content sc-set-gpt0(0) var(txn.took),div({1}),mul({1}) if counted teaches {{ sc1_gpc0_rate eq 0 }} or counted teaches !was_timed
@@ -116,7 +122,7 @@ std::string RenderFirstAnswers() {
   tcp-response content sc-set-gpt0(1) sc1_get_gpt0,mul(31),add(txn.took),div(32) if teaches {{ sc1_get_gpt0,sub(txn.took) gt 0 }}
   tcp-response content sc-set-gpt0(1) var(txn.took) if teaches {{ sc1_get_gpt0 eq 0 }}
 )",
-                     kFirstAnswerLeastMs, kTimedLeastMs, kTimedMostMs);
+                     kFirstAnswerLeastMs, kTimedLeastMs, kTimedMostMs, kBelievedMs);
 }
 
 // The ports of containers belong to the proxy between services, whose workers see only its own folder.
