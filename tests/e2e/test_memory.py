@@ -9,7 +9,7 @@ import unittest
 
 import needs
 import small_box
-from cluster import Cluster
+from cluster import Cluster, Timeout
 from registry import Registry
 from restic_case import STACK, ResticCase
 from small_box import SmallBox, hog_service
@@ -81,7 +81,10 @@ class Memory(ClusterCase):
             self.leak(50)
             self.assertEqual(self.pid("db"), database)
         self.pid("app")
-        self.cluster.wait(lambda: self.kills("app") == 2, PATIENCE, "both kills are counted")
+        try:
+            self.cluster.wait(lambda: self.kills("app") == 2, PATIENCE, "both kills are counted")
+        except Timeout:
+            self.fail(f"{self.kills('app')} kills are counted instead of 2:\n{self.cluster.cli('events', '-n', '40')}")
         self.assertEqual(metric(self.node, KILLS), 2)
         self.assertEqual(len(self.told("app")), 2)
         self.assertRegex(self.cluster.cli("status"), r"app-\w+ .*memory")
