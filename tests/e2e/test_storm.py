@@ -108,6 +108,21 @@ class Storm(ClusterCase):
             time.sleep(15)
             self.assert_none_failed(load.stop(), least=200)
 
+    def assert_serves_a_slowdown(self, door):
+        """The port counts the calm of the last 30 s."""
+        self.assertEqual(get(door, "/cache/32")[0], 200)
+        with Load(f"http://{door}/query", rate=30, timeout=10) as load:
+            time.sleep(44)
+            self.assert_none_failed(load.stop(), least=1000)
+
+    @long_only
+    def test_steady_traffic_is_not_refused_when_its_page_becomes_slower_by_a_route(self):
+        self.assert_serves_a_slowdown(self.routed_doors()[0])
+
+    @long_only
+    def test_steady_traffic_is_not_refused_when_its_page_becomes_slower_behind_a_port(self):
+        self.assert_serves_a_slowdown(self.published_door())
+
     def test_a_new_page_whose_requests_share_a_processor_is_no_long_poll(self):
         doors = self.routed_doors()
         for _ in range(4):

@@ -64,6 +64,7 @@ class ModelledSite {
   double other_share = 0;
   double slowed = 1;                       // Work that begins now takes this many times as long.
   double timed_page = 0, timed_usual = 0;  // what a published port says
+  double passed_visitors = 0;              // a second, before that port overflowed
   bool each_page_is_new = false;
   double door_share = 1;  // of the visitors, who come through the door of a replica's box
   double visitors = 0;    // a second
@@ -120,6 +121,7 @@ class ModelledSite {
         Path path = other_share > 0 && random_.Unit() < other_share ? other_page : page;
         if (each_page_is_new) path.kind = std::to_string(10 + visits_.size());
         ++seen_.visits;
+        if (passed_visitors > 0) HandOver();
         Ask({path, NewVisit(1 + assets, true)});
         continue;
       }
@@ -163,6 +165,14 @@ class ModelledSite {
   std::size_t NewVisit(int requests, bool with_page) {
     visits_.push_back({now, requests, with_page});
     return visits_.size() - 1;
+  }
+
+  // As runtime/door/overflow.cc measures.
+  void HandOver() {
+    std::erase_if(handed_at_, [this](double at) { return at < now - 1; });
+    handed_at_.push_back(now);
+    const double quarters = std::floor(4 * passed_visitors / static_cast<double>(handed_at_.size()));
+    for (Box& box : boxes_) box.tick.calm_share = std::min(3.0, quarters / 4);
   }
 
   // As runtime/door/admission.cc decides.
@@ -280,7 +290,7 @@ class ModelledSite {
                                .new_streams = std::max(0.0, streams - box.streams) / box.replicas};
     box.streams = streams;
     box.limits = box.limiter.Step(Now(), box.tick, std::vector(static_cast<std::size_t>(box.replicas), each));
-    box.places = 0;
+    box.places = box.tick.calm_share = 0;
     for (const ReplicaPlaces& replica : box.limits.replicas) box.places += replica.places;
     std::erase_if(box.tick.kinds,
                   [](const auto& entry) { return entry.second.open + entry.second.streams == 0; });
@@ -294,6 +304,7 @@ class ModelledSite {
   std::string note_;
   std::deque<Request> backlog_;
   std::deque<Visit> visits_;
+  std::vector<double> handed_at_;
   double stalled_until_ = 0, rests_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
   DoorClients counted_, door_;
   int busy_ = 0;

@@ -10,8 +10,7 @@ namespace hs {
 namespace {
 
 // Times are seconds.
-constexpr double kUnnoticed = 0.005;
-constexpr double kCalmAfter = 1, kCalmMemory = 60;
+constexpr double kCalmAfter = 1;
 // In calm a replica may hold this much work for one worker, within these bounds. That holds for only a few replicas of a
 // box, since they may all wait for one database.
 constexpr double kCalmWork = 0.5, kCalmLeast = 8, kCalmReplicas = 3;
@@ -29,24 +28,14 @@ constexpr double kProbedSeconds = 0.7;  // Slower answers would become too slow 
 
 }  // namespace
 
-void AnswerTimes::Add(const AnswerTimes& more) {
-  count += more.count;
-  normal += more.normal;
-  took += more.took;
-}
-
-void AnswerTimes::Scale(double factor) { *this = {count * factor, normal * factor, took * factor}; }
-
-double AnswerTimes::Useful() const { return normal + kUnnoticed * count; }
-
-double AnswerTimes::Weight(double usual) const { return std::min(count, Useful() / (usual + kUnnoticed)); }
-
 void ConcurrencyLimit::Round::Fade(double factor) {
   answers.Scale(factor);
   seconds *= factor;
 }
 
-std::uint32_t ConcurrencyLimit::limit() const { return static_cast<std::uint32_t>(std::round(limit_)); }
+std::uint32_t ConcurrencyLimit::limit() const {
+  return static_cast<std::uint32_t>(std::round(std::max(limit_, calm_places_.places())));
+}
 
 std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   const double now = ToSeconds(time - Time{});
@@ -94,6 +83,9 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
     answered_at_ = now;
     limit_ = std::max(limit_, std::min(tick.inside, kCutMost * limit_)) + 1;
   }
+  AnswerTimes calm = calm_.answers;
+  calm.Scale(1 / std::max(kCalmAfter, calm_.seconds));
+  calm_places_.Step(seconds, tick, latest_, calm);
   inside_before_ = tick.inside;
   limit_ = std::clamp(limit_, least_, kLimitMax * std::max<double>(1, tick.replicas));
   return limit();

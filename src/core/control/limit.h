@@ -8,7 +8,8 @@
 //
 // The *stretch* is the time that answers take, divided by their normal time. It rises with the limit when the replicas are
 // saturated. A stretch that stays when the limit changes has another cause, such as a slow dependency. The normal times
-// are then multiplied by it. docs/internals/CONTROL.md, "Overload", argues for the numbers.
+// are then multiplied by it. Finding that out takes seconds, so calm_places.h keeps the usual traffic served meanwhile.
+// docs/internals/CONTROL.md, "Overload", argues for the numbers.
 //
 // Invariants:
 //  1. max(2, replicas) <= limit <= kLimitMax x replicas.
@@ -21,51 +22,18 @@
 #include <cstdint>
 
 #include "base/time.h"
+#include "core/control/calm_places.h"
+#include "core/control/limit_tick.h"
 
 namespace hs {
 
 inline constexpr std::uint32_t kLimitAtFirst = 128;  // of a replica, until its box's agent has looked
 // The same of a replica that is added to a running door. With more, it would take the whole queue of an overload.
 inline constexpr std::uint32_t kLimitOfAdded = 2;
-inline constexpr std::uint32_t kLimitMax = 4096;  // of a replica
 
-inline constexpr double kGain = 2;      // the limit, over the requests that keep the replicas busy
-inline constexpr double kTimely = 1.5;  // Up to this stretch, answers show no saturation.
 // While nothing is answered, one more request is let in after this many normal times. A single worker then needs a sixth
 // of the pause to work them off.
 inline constexpr double kStalledTimes = 6;
-
-// Sums over some answers. Times are in seconds.
-struct AnswerTimes {
-  double count = 0;
-  double normal = 0;
-  double took = 0;
-
-  void Add(const AnswerTimes& more);
-  void Scale(double factor);
-  // The normal time, with 5 ms more for each answer: nobody notices that much waiting.
-  double Useful() const;
-  // The count, in which a quick answer weighs less than one of the usual time.
-  double Weight(double usual) const;
-  double Stretch() const { return count > 0 ? took / Useful() : 0; }
-};
-
-// Doors send most requests to the box that refuses them, since it has the fewest open. So another box may have no queue
-// for seconds in the midst of an overload. It takes nothing for normal for this long after it last refused requests.
-inline constexpr Duration kOverloadEcho = 20s;
-
-// The measurements since the last look, about 100 ms ago. Requests that last are left out.
-struct LimitTick {
-  AnswerTimes answers{};
-  double inside = 0;  // requests in the replicas now
-  double queued = 0;  // requests in the door's queue now
-  double usual = 0;   // seconds that the service's work normally takes; 0: unknown
-  std::uint32_t replicas = 1;
-  bool computes = false;          // The replicas use the processor, so their requests do not hang.
-  bool shares_processor = false;  // as KindsTick::SharesProcessor
-  bool is_bypassed = false;       // A published port has let requests in before these.
-  bool has_refused = false;       // within kOverloadEcho
-};
 
 class ConcurrencyLimit {
  public:
@@ -74,7 +42,7 @@ class ConcurrencyLimit {
 
   std::uint32_t limit() const;
   // Returns whether the limit may still rise soon, in which case a queue does not mean overload.
-  bool open() const { return phase_ != Phase::kSteering; }
+  bool open() const { return phase_ != Phase::kSteering || calm_places_.places() > inside_before_ + least_; }
 
  private:
   enum class Phase : std::uint8_t {
@@ -131,6 +99,7 @@ class ConcurrencyLimit {
   Round round_;
   Round calm_;          // about the last minute without a queue
   AnswerTimes latest_;  // about the last 16 answers
+  CalmPlaces calm_places_;
   Point reference_;
   Probe probe_ = Probe::kNone;  // of this round
   Probe last_probe_ = Probe::kNone;

@@ -56,6 +56,8 @@ struct KindsTick {
   double inside = 0;   // requests in the replicas now, without streams
   double queued = 0;
   double timed = 0;  // as KindTick::timed, for the port's usual request
+  // The connections a second that a published port had before it overflowed, over those that it hands over now. 0: no news
+  double calm_share = 0;
   double cores = 0;  // that the replicas have used in the last second
   DoorClients door{};
 

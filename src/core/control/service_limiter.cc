@@ -11,15 +11,16 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
   // A burst of a rare and slow kind cannot be answered in the usual time.
   if (tick.queued > 0 && share.slow.count > (tick.inside + tick.queued - share.places) / 3)
     usual = std::max(usual, share.slow.normal / std::max(1.0, share.slow.count));
-  return {.answers = share.answers,
-          .inside = std::max(0.0, tick.inside - share.places),
-          .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
-          .usual = usual,
-          .computes = tick.Computes(),
-          .shares_processor = tick.SharesProcessor(),
-          .is_bypassed = tick.timed > 0 || std::ranges::any_of(tick.kinds, [](const auto& kind) {
-                           return kind.second.timed > 0;
-                         })};
+  return {
+      .answers = share.answers,
+      .inside = std::max(0.0, tick.inside - share.places),
+      .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
+      .usual = usual,
+      .computes = tick.Computes(),
+      .shares_processor = tick.SharesProcessor(),
+      .is_bypassed = tick.timed > 0 ||
+                     std::ranges::any_of(tick.kinds, [](const auto& kind) { return kind.second.timed > 0; }),
+      .calm_share = tick.calm_share};
 }
 
 // Returns what the room of the queue follows. Quick requests make no backlog.

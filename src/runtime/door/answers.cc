@@ -104,14 +104,14 @@ Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text
 
 Result<std::map<std::string, std::map<std::string, OpenKind>>> ParseOpenKinds(std::string_view text) {
   std::map<std::string, std::map<std::string, OpenKind>> backends;
-  const Result<void> read = ReadTableRows(text, [&](std::string_view row, std::string_view owner,
-                                                    std::string_view last) {
-    const auto open = ParseInteger<std::uint32_t>(ValueInRow(row, " conn_cur="));
-    const auto timed_ms = ParseInteger<std::uint32_t>(ValueInRow(row, " gpt0="));
-    if (open)
-      backends[std::string(owner)][std::string(last)] = {static_cast<double>(*open), timed_ms.value_or(0)};
-    return open.has_value();
-  });
+  const Result<void> read =
+      ReadTableRows(text, [&](std::string_view row, std::string_view owner, std::string_view last) {
+        const auto open = ParseInteger<std::uint32_t>(ValueInRow(row, " conn_cur="));
+        const auto report = ParseInteger<std::uint32_t>(ValueInRow(row, " gpt0="));
+        if (open)
+          backends[std::string(owner)][std::string(last)] = {static_cast<double>(*open), report.value_or(0)};
+        return open.has_value();
+      });
   if (!read) return std::unexpected(read.error());
   return backends;
 }

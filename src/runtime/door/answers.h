@@ -47,7 +47,7 @@ using ReplicaAnswers = std::map<AnswerRow, AnswerCount>;
 Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text);
 struct OpenKind {
   double open = 0;
-  std::uint32_t timed_ms = 0;  // what a published port has said of its last request (overflow.h); 0: nothing
+  std::uint32_t report = 0;  // the PortReport of its last request (overflow.h)
 };
 // For kOpenTable, by backend and kind.
 Result<std::map<std::string, std::map<std::string, OpenKind>>> ParseOpenKinds(std::string_view text);

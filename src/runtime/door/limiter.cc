@@ -34,6 +34,22 @@ std::optional<std::string_view> TableIn(std::string_view answer, std::string_vie
   return answer.substr(begin, end == std::string_view::npos ? end : end + 2 - begin);
 }
 
+void AddOpenKinds(const std::string& backend, const std::map<std::string, OpenKind>& rows, KindsTick& tick,
+                  std::vector<std::string>& commands) {
+  double reports = 0;
+  for (const auto& [name, row] : rows) {
+    KindTick& kind = tick.kinds[name];
+    kind.open = std::max(0.0, row.open - kind.streams);
+    const PortReport report{row.report};
+    if (report.value > 0) (report.is_of_path() ? kind.timed : tick.timed) = report.milliseconds() / 1000.0;
+    if (report.calm_share() == 0) continue;
+    tick.calm_share += (report.calm_share() - tick.calm_share) / ++reports;
+    // Requests by a route keep the row, and the share is not true of those.
+    commands.push_back(
+        fmt::format("set table {} key {}/{} data.gpt0 {}", kOpenTable, backend, name, report.milliseconds()));
+  }
+}
+
 }  // namespace
 
 std::string Limiter::Question(const std::vector<std::string>& services) {
@@ -149,11 +165,7 @@ Result<std::vector<std::string>> Limiter::Step(
       continue;
     }
     KindsTick& tick = service.tick;
-    for (const auto& [name, row] : (*open)[backend]) {
-      KindTick& kind = tick.kinds[name];
-      kind.open = std::max(0.0, row.open - kind.streams);
-      if (row.timed_ms > 0) (IsTimeOfPath(row.timed_ms) ? kind.timed : tick.timed) = row.timed_ms / 1000.0;
-    }
+    AddOpenKinds(backend, (*open)[backend], tick, commands);
     if (add_measures && tick.inside > 0) add_measures(backend.substr(kPrefix), tick);
     busy_ = busy_ || !tick.kinds.empty() || tick.untimed + tick.inside + tick.queued > 0;
     if (open_table) TellLimits(now, backend, service, commands);

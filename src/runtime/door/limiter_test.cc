@@ -147,6 +147,21 @@ TEST(Limiter, PlacesThatStayFreeBesideAQueueGetACommandEach) {
               Contains(StartsWith("set maxconn server in_web/r1 ")).Times(3));
 }
 
+TEST(Limiter, APortsShareOfCalmIsReadOnceAndItsTimeStays) {
+  const std::string answer =
+      kHead + Line("r1", 0, 2, 4, 0) + Line("BACKEND", 0, 2, 0, 0) +
+      "\n# table: answers, type: string\n\n# table: open, type: string\n"
+      "0x1: key=in_web/1 gpt0=15030 conn_cur=1\n0x2: key=in_web/2 gpt0=41 conn_cur=1\n\n";
+  KindsTick seen;
+  const auto commands =
+      Limiter(LimitedConfig()).Step(Time{1s}, answer, [&](const auto&, KindsTick& tick) { seen = tick; });
+  EXPECT_EQ(seen.calm_share, 0.75);
+  EXPECT_EQ(seen.kinds["1"].timed, 0.03);
+  EXPECT_EQ(seen.timed, 0.041);
+  EXPECT_THAT(commands.value(), AllOf(Contains(StartsWith("set table")).Times(1),
+                                      Contains("set table open key in_web/1 data.gpt0 30")));
+}
+
 TEST(Limiter, AWorkerOfAReleasedVersionKeepsItsLimits) {
   Limiter limiter(LimitedConfig());
   const std::string answer =

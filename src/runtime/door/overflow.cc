@@ -23,6 +23,8 @@ constexpr int kFirstAnswerLeastMs = 2;
 constexpr int kTimedLeastMs = 10, kTimedMostMs = 4600;
 // A storm is answered in about twice the time that is taken for normal. Up to this one, a wrong time makes no answer too late.
 constexpr int kBelievedMs = 450;
+constexpr int kCalmSeconds = 30;
+constexpr int kCalmQuartersMost = 12;  // More would not fit into a port's number.
 
 }  // namespace
 
@@ -34,9 +36,12 @@ std::string NamesFolderBeside(const DoorConfig& door) {
 
 // In `ports`, gpt0 is the usual time of a first answer, gpc0 counts overflows and refusals, and gpc1 first answers, also
 // those of the door. In `awaited`, gpt0 counts the waiting connections. In `paths`, gpt0 is the time of a first answer.
+// `handed` counts the connections of an overflow, and its gpt0 those of the kCalmSeconds before.
 std::string RenderOverflowSections(const DoorConfig& config) {
   return fmt::format(R"(backend ports
-  stick-table type string len 200 size 4k store gpt0,gpc0,gpc0_rate(5s),gpc1,gpc1_rate({}s)
+  stick-table type string len 200 size 4k store gpt0,gpc0,gpc0_rate(5s),gpc1,gpc1_rate({}s),conn_rate({}s)
+backend handed
+  stick-table type string len 200 size 4k expire 10s store gpt0,conn_rate(1s)
 backend paths
   stick-table type integer size 8k store gpt0
 backend awaited
@@ -50,12 +55,12 @@ backend {}overflow
   server it unix@{} send-proxy-v2 proxy-v2-options unique-id
 
 )",
-                     kAnswersMemorySeconds, 2 * kOverflowPeriodSeconds, kHeaderBackend,
+                     kAnswersMemorySeconds, kCalmSeconds, 2 * kOverflowPeriodSeconds, kHeaderBackend,
                      EscapeWord(SeenByWorker(config, OverflowSocketPath(config.dir))));
 }
 
 // A port that answers HTTP waits up to 1 s for a connection's first bytes, since browsers open connections in advance.
-// The destination port of a connection that overflows is 1 more than its time in milliseconds (IsTimeOfPath).
+// The destination port of a connection that overflows is 1 more than its PortReport.
 // No condition may read the payload to its end: HAProxy would wait out that second for more bytes.
 std::string RenderOverflowChoice(const std::string& service) {
   return fmt::format(R"raw(  unique-id-format {0}
@@ -80,7 +85,12 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.overflows) int(1) if asks {{ sc1_gpc0_rate gt 0 }}
   tcp-request content set-var(txn.timed) var(txn.path,0),table_gpt0(paths) if overflows
   tcp-request content set-var(txn.timed) var(txn.usual),or(1) if overflows !{{ var(txn.timed) -m int gt 0 }}
-  tcp-request content set-dst-port var(txn.timed),add(1) if overflows
+  tcp-request content track-sc2 str({0}) table handed if overflows
+  tcp-request content sc-set-gpt0(2) sc1_conn_rate if overflows {{ sc2_get_gpt0 eq 0 }}
+  tcp-request content set-var(txn.handed) sc2_conn_rate,mul({7}) if overflows
+  tcp-request content set-var(txn.quarters) sc2_get_gpt0,mul(4),div(txn.handed) if overflows
+  tcp-request content set-var(txn.quarters) int({8}) if overflows {{ var(txn.quarters) -m int gt {8} }}
+  tcp-request content set-dst-port var(txn.quarters),mul({9}),add(txn.timed),add(1) if overflows
   tcp-request content accept if overflows
   tcp-request content track-sc0 var(txn.path) table paths if asks
   tcp-request content track-sc2 var(txn.period) table awaited if asks
@@ -89,7 +99,8 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.began) date(0,ms) if asks or !answers_http
 )raw",
                      service, kOverflowPeriodSeconds, kAwaitedWorkMs, kAwaitedLeast,
-                     kAnswersMemorySeconds * 1000 / kExplainedTimes, kSlowPageMs, kAssetEndings);
+                     kAnswersMemorySeconds * 1000 / kExplainedTimes, kSlowPageMs, kAssetEndings, kCalmSeconds,
+                     kCalmQuartersMost, PortReport::kQuarter);
 }
 
 std::string RenderOverflowWay() {

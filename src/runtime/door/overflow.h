@@ -19,9 +19,17 @@
 
 namespace hs {
 
-// With each connection the door learns how many milliseconds its path has taken in calm. That number is even. For a path
-// without a known time it is odd, and is the usual time of the port's first answers.
-constexpr bool IsTimeOfPath(std::uint32_t timed_ms) { return timed_ms % 2 == 0; }
+// The number that the door learns with each connection.
+struct PortReport {
+  static constexpr std::uint32_t kQuarter = 5000;
+  std::uint32_t value = 0;  // 0: nothing
+
+  // What the connection's path has taken in calm. For a path without a known time, the usual time of the port's first answers.
+  std::uint32_t milliseconds() const { return value % kQuarter; }
+  bool is_of_path() const { return value % 2 == 0; }
+  // As in KindsTick.
+  double calm_share() const { return (value - milliseconds()) / (4.0 * kQuarter); }
+};
 
 // Where the proxy with this folder hands connections over. The door listens there.
 std::string OverflowSocketPath(const std::string& proxy_dir);

@@ -5,8 +5,8 @@
 // - A client *floods* if it has sent a fifth of the service's requests at this door in 4 s, and at least 20. A page has
 //   many assets, so only one in 8 of those counts.
 //
-// The variable txn.rank is the sum of 1 for the first, 2 for the second, and 4 for each millisecond that a published port
-// has seen such a request take (overflow.h). While no request of the service waits anywhere, requests get no rank and nothing is counted. Pure.
+// The variable txn.rank is the sum of 1 for the first, 2 for the second, and 4 times the PortReport of a published port
+// (overflow.h). While no request of the service waits anywhere, requests get no rank and nothing is counted. Pure.
 #pragma once
 
 #include <string>

@@ -1,0 +1,85 @@
+#include "core/control/calm_places.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <array>
+
+#include "core/control/door_model_test.h"
+
+namespace hs {
+namespace {
+
+struct Slowdown {
+  double before = 0;  // seconds
+  double after = 0;
+  double visitors = 0;
+};
+constexpr std::array<Slowdown, 6> kSlowdowns = {
+    {{0.03, 0.8, 20}, {0.1, 0.5, 25}, {0.2, 1.5, 15}, {0.05, 0.3, 100}, {0.4, 2.2, 5}, {0.02, 0.6, 100}}};
+constexpr std::uint64_t kSlowdownSeeds = 10;
+
+TEST(CalmPlaces, SteadyTrafficIsNotRefusedWhenAnAppWithRoomBecomesSlower) {
+  for (const auto& [before, after, visitors] : kSlowdowns) {
+    for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+      ModelledSite site(seed);
+      site.workers = 1000;
+      site.page.seconds = before;
+      site.visitors = visitors;
+      site.Run(30);
+      site.slowed = after / before;
+      EXPECT_EQ(site.Run(30).Refused(), 0) << fmt::format("from {} to {} s, seed {}", before, after, seed);
+    }
+  }
+}
+
+// Without the port's count, most of these runs have refusals.
+TEST(CalmPlaces, APortTellsTheTrafficThatTheDoorHasNotSeen) {
+  std::size_t with_refusals = 0;
+  for (const auto& [before, after, visitors] : kSlowdowns) {
+    for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+      ModelledSite site(seed);
+      site.workers = 1000;
+      site.Run(30);
+      site.page.seconds = after;
+      site.timed_page = site.timed_usual = before;
+      site.visitors = site.passed_visitors = visitors;
+      with_refusals += site.Run(30).Refused() > 0;
+    }
+  }
+  EXPECT_LE(with_refusals, kSlowdowns.size() * kSlowdownSeeds / 10);
+}
+
+TEST(CalmPlaces, AnAppWithoutRoomDoesNotGetEverMoreRequests) {
+  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+    ModelledSite site(seed);
+    site.page.seconds = 0.05;
+    site.visitors = 0.3 * site.Capacity();
+    site.Run(30);
+    site.slowed = 15;
+    const double capacity = site.Capacity() / site.slowed;
+    EXPECT_LT(site.Run(15).inside_max, 2.5 * site.visitors * 0.75) << "seed " << seed;
+    EXPECT_GT(site.Run(30).whole, 0.8 * 30 * capacity) << "seed " << seed;
+  }
+}
+
+// Returns the places after two seconds in which 4 requests are inside and more wait.
+double PlacesFor(const AnswerTimes& latest, const AnswerTimes& calm, LimitTick tick) {
+  CalmPlaces places;
+  tick.inside = 4;
+  tick.queued = 20;
+  for (int i = 0; i < 20; ++i) places.Step(0.1, tick, latest, calm);
+  return places.places();
+}
+
+TEST(CalmPlaces, OnlyALossOfThroughputEarnsThemAndNeverAnOverload) {
+  const AnswerTimes slow{16, 16 * 0.1, 16 * 1.0}, busy{20, 2, 2}, quiet{2, 0.2, 0.2};
+  EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.1}), 30);
+  EXPECT_EQ(PlacesFor(slow, quiet, {.usual = 0.1}), 0) << "the app serves more than in calm";
+  EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.1, .has_refused = true}), 0);
+  EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.5}), 0) << "its pages are late";
+  EXPECT_EQ(PlacesFor({16, 16 * 0.1, 16 * 3.5}, busy, {}), 0);
+}
+
+}  // namespace
+}  // namespace hs

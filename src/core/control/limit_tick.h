@@ -1,0 +1,48 @@
+// The measurements that the concurrency limit and its parts read, and the numbers that they share. limit.h explains the terms.
+#pragma once
+
+#include <cstdint>
+
+#include "base/time.h"
+
+namespace hs {
+
+inline constexpr std::uint32_t kLimitMax = 4096;  // of a replica
+inline constexpr double kGain = 2;                // the limit, over the requests that keep the replicas busy
+inline constexpr double kTimely = 1.5;            // Up to this stretch, answers show no saturation.
+inline constexpr double kCalmMemory = 60, kUnnoticed = 0.005;  // seconds
+
+// Sums over some answers. Times are in seconds.
+struct AnswerTimes {
+  double count = 0;
+  double normal = 0;
+  double took = 0;
+
+  void Add(const AnswerTimes& more);
+  void Scale(double factor);
+  // The normal time, with 5 ms more for each answer: nobody notices that much waiting.
+  double Useful() const;
+  // The count, in which a quick answer weighs less than one of the usual time.
+  double Weight(double usual) const;
+  double Stretch() const { return count > 0 ? took / Useful() : 0; }
+};
+
+// Doors send most requests to the box that refuses them, since it has the fewest open. So another box may have no queue
+// for seconds in the midst of an overload. It takes nothing for normal for this long after it last refused requests.
+inline constexpr Duration kOverloadEcho = 20s;
+
+// The measurements since the last look, about 100 ms ago. Requests that last are left out.
+struct LimitTick {
+  AnswerTimes answers{};
+  double inside = 0;  // requests in the replicas now
+  double queued = 0;  // requests in the door's queue now
+  double usual = 0;   // seconds that the service's work normally takes; 0: unknown
+  std::uint32_t replicas = 1;
+  bool computes = false;          // The replicas use the processor, so their requests do not hang.
+  bool shares_processor = false;  // as KindsTick::SharesProcessor
+  bool is_bypassed = false;       // A published port has let requests in before these.
+  double calm_share = 0;          // as in KindsTick
+  bool has_refused = false;       // within kOverloadEcho
+};
+
+}  // namespace hs
