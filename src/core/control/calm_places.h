@@ -1,7 +1,7 @@
 // Keeps enough places for a service's usual traffic when its answers become slower, as they do with a slow dependency.
 //
 // Waiting inside saturated replicas stretches answers too, but it never lowers the throughput. So if the replicas serve less
-// than in calm while requests wait, the work itself has become slower. By Little's law the usual traffic then needs
+// than in calm while steady traffic waits, the work itself has become slower. By Little's law the usual traffic then needs
 //
 //   places = requests a second in calm x the time that an answer takes now
 //
@@ -23,11 +23,17 @@ class CalmPlaces {
 
   // 0: the service has not become slower.
   double places() const { return places_; }
+  // Returns whether the places have risen, and the answers that show the effect are not due yet.
+  bool is_unproven() const { return places_ > 0 && unproven_for_ > 0; }
+  // AnswerTimes::Useful a second in calm, also of the traffic that only published ports have seen.
+  double calm_useful() const { return calm_useful_; }
 
  private:
   void CountArrivals(double seconds, const LimitTick& tick);
 
   double places_ = 0;
+  double unproven_for_ = 0;  // seconds
+  double calm_useful_ = 0;
   double useful_ = 0;  // AnswerTimes::Useful a second, in about the last half of an answer's time
   double open_before_ = 0;
   double arrivals_ = 0;  // in about the last second

@@ -33,21 +33,49 @@ TEST(CalmPlaces, SteadyTrafficIsNotRefusedWhenAnAppWithRoomBecomesSlower) {
   }
 }
 
-// Without the port's count, most of these runs have refusals.
+void OverflowAfter(const Slowdown& slowdown, ModelledSite& site) {
+  site.workers = 1000;
+  site.Run(30);
+  site.page.seconds = slowdown.after;
+  site.timed_page = site.timed_usual = slowdown.before;
+  site.visitors = site.passed_visitors = slowdown.visitors;
+}
+
 TEST(CalmPlaces, APortTellsTheTrafficThatTheDoorHasNotSeen) {
-  std::size_t with_refusals = 0;
-  for (const auto& [before, after, visitors] : kSlowdowns) {
+  for (const Slowdown& slowdown : kSlowdowns) {
     for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
       ModelledSite site(seed);
-      site.workers = 1000;
-      site.Run(30);
-      site.page.seconds = after;
-      site.timed_page = site.timed_usual = before;
-      site.visitors = site.passed_visitors = visitors;
-      with_refusals += site.Run(30).Refused() > 0;
+      OverflowAfter(slowdown, site);
+      EXPECT_EQ(site.Run(30).Refused(), 0) << fmt::format("to {} s, seed {}", slowdown.after, seed);
     }
   }
-  EXPECT_LE(with_refusals, kSlowdowns.size() * kSlowdownSeeds / 10);
+}
+
+TEST(CalmPlaces, ASlowdownBehindAPortIsServedAgainAfterRefusals) {
+  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+    ModelledSite site(seed);
+    OverflowAfter({0.2, 1.5, 15}, site);
+    site.Run(2);
+    site.Come(site.page, 200);
+    EXPECT_GT(site.Run(30).Refused(), 0) << "seed " << seed;
+    EXPECT_EQ(site.Run(30).Refused(), 0) << "seed " << seed;
+  }
+}
+
+// The pages that the port has let pass take throughput from those of the door.
+TEST(CalmPlaces, AStormBehindABusyPortIsNoSlowdown) {
+  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 1;
+    site.computes = true;
+    site.Run(30);
+    site.timed_page = site.timed_usual = site.page.seconds;
+    site.passed_visitors = 0.8 * site.Capacity();
+    site.Bypass(10);
+    site.visitors = 5 * site.Capacity();
+    site.Run(5);
+    EXPECT_GT(site.Run(15).whole, 0.95 * 15 * site.Capacity()) << "seed " << seed;
+  }
 }
 
 TEST(CalmPlaces, AnAppWithoutRoomDoesNotGetEverMoreRequests) {

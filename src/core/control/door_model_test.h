@@ -171,8 +171,8 @@ class ModelledSite {
   void HandOver() {
     std::erase_if(handed_at_, [this](double at) { return at < now - 1; });
     handed_at_.push_back(now);
-    const double quarters = std::floor(4 * passed_visitors / static_cast<double>(handed_at_.size()));
-    for (Box& box : boxes_) box.tick.calm_share = std::min(3.0, quarters / 4);
+    const double eighths = std::floor(8 * passed_visitors / static_cast<double>(handed_at_.size()));
+    for (Box& box : boxes_) box.tick.calm_share = std::min(1.5, eighths / 8);
   }
 
   // As runtime/door/admission.cc decides.

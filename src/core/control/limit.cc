@@ -202,7 +202,7 @@ void ConcurrencyLimit::Steer(double now, const LimitTick& tick) {
 // all answers would come too late. So a long slowdown counts only as far as it costs throughput that the box had in calm.
 double ConcurrencyLimit::SlowdownMost(const Point& point, double stretch, const LimitTick& tick) const {
   return std::max({1.0, kProbedSeconds / (tick.usual + kUnnoticed),
-                   stretch * kTimely / kGain * calm_.UsefulRate() / point.useful});
+                   stretch * kTimely / kGain * calm_places_.calm_useful() / point.useful});
 }
 
 // Saturated replicas have at least one busy worker. Fewer suggest that the normal times are too short.

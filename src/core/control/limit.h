@@ -42,7 +42,7 @@ class ConcurrencyLimit {
 
   std::uint32_t limit() const;
   // Returns whether the limit may still rise soon, in which case a queue does not mean overload.
-  bool open() const { return phase_ != Phase::kSteering || calm_places_.places() > inside_before_ + least_; }
+  bool open() const { return phase_ != Phase::kSteering || calm_places_.is_unproven(); }
 
  private:
   enum class Phase : std::uint8_t {
@@ -64,7 +64,6 @@ class ConcurrencyLimit {
     double inside_seconds = 0;
 
     void Fade(double factor);
-    double UsefulRate() const { return seconds > 0 ? answers.Useful() / seconds : 0; }
   };
 
   void Calm(const LimitTick& tick);

@@ -151,7 +151,7 @@ TEST(Limiter, APortsShareOfCalmIsReadOnceAndItsTimeStays) {
   const std::string answer =
       kHead + Line("r1", 0, 2, 4, 0) + Line("BACKEND", 0, 2, 0, 0) +
       "\n# table: answers, type: string\n\n# table: open, type: string\n"
-      "0x1: key=in_web/1 gpt0=15030 conn_cur=1\n0x2: key=in_web/2 gpt0=41 conn_cur=1\n\n";
+      "0x1: key=in_web/1 gpt0=30030 conn_cur=1\n0x2: key=in_web/2 gpt0=41 conn_cur=1\n\n";
   KindsTick seen;
   const auto commands =
       Limiter(LimitedConfig()).Step(Time{1s}, answer, [&](const auto&, KindsTick& tick) { seen = tick; });

@@ -24,7 +24,7 @@ constexpr int kTimedLeastMs = 10, kTimedMostMs = 4600;
 // A storm is answered in about twice the time that is taken for normal. Up to this one, a wrong time makes no answer too late.
 constexpr int kBelievedMs = 450;
 constexpr int kCalmSeconds = 30;
-constexpr int kCalmQuartersMost = 12;  // More would not fit into a port's number.
+constexpr int kCalmEighthsMost = 12;  // More would not fit into a port's number.
 
 }  // namespace
 
@@ -88,9 +88,9 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content track-sc2 str({0}) table handed if overflows
   tcp-request content sc-set-gpt0(2) sc1_conn_rate if overflows {{ sc2_get_gpt0 eq 0 }}
   tcp-request content set-var(txn.handed) sc2_conn_rate,mul({7}) if overflows
-  tcp-request content set-var(txn.quarters) sc2_get_gpt0,mul(4),div(txn.handed) if overflows
-  tcp-request content set-var(txn.quarters) int({8}) if overflows {{ var(txn.quarters) -m int gt {8} }}
-  tcp-request content set-dst-port var(txn.quarters),mul({9}),add(txn.timed),add(1) if overflows
+  tcp-request content set-var(txn.eighths) sc2_get_gpt0,mul(8),div(txn.handed) if overflows
+  tcp-request content set-var(txn.eighths) int({8}) if overflows {{ var(txn.eighths) -m int gt {8} }}
+  tcp-request content set-dst-port var(txn.eighths),mul({9}),add(txn.timed),add(1) if overflows
   tcp-request content accept if overflows
   tcp-request content track-sc0 var(txn.path) table paths if asks
   tcp-request content track-sc2 var(txn.period) table awaited if asks
@@ -100,7 +100,7 @@ std::string RenderOverflowChoice(const std::string& service) {
 )raw",
                      service, kOverflowPeriodSeconds, kAwaitedWorkMs, kAwaitedLeast,
                      kAnswersMemorySeconds * 1000 / kExplainedTimes, kSlowPageMs, kAssetEndings, kCalmSeconds,
-                     kCalmQuartersMost, PortReport::kQuarter);
+                     kCalmEighthsMost, PortReport::kEighth);
 }
 
 std::string RenderOverflowWay() {

@@ -21,14 +21,14 @@ namespace hs {
 
 // The number that the door learns with each connection.
 struct PortReport {
-  static constexpr std::uint32_t kQuarter = 5000;
+  static constexpr std::uint32_t kEighth = 5000;
   std::uint32_t value = 0;  // 0: nothing
 
   // What the connection's path has taken in calm. For a path without a known time, the usual time of the port's first answers.
-  std::uint32_t milliseconds() const { return value % kQuarter; }
+  std::uint32_t milliseconds() const { return value % kEighth; }
   bool is_of_path() const { return value % 2 == 0; }
   // As in KindsTick.
-  double calm_share() const { return (value - milliseconds()) / (4.0 * kQuarter); }
+  double calm_share() const { return (value - milliseconds()) / (8.0 * kEighth); }
 };
 
 // Where the proxy with this folder hands connections over. The door listens there.
