@@ -5,12 +5,15 @@
 //
 //   places = requests a second in calm x the time that an answer takes now
 //
-// The replicas may have no room for that many. So the places follow longer times only while the throughput has come back.
+// The replicas may have no room for that many. So they get at most twice the requests that they have answered in one such
+// time, and a longer time is believed only while most of the throughput has come back.
 //
 // Invariant: there are no such places within kOverloadEcho of a refusal, or while answers take over kQueueDeadline.
 //
 // Pure.
 #pragma once
+
+#include <deque>
 
 #include "core/control/limit_tick.h"
 
@@ -24,17 +27,28 @@ class CalmPlaces {
   // 0: the service has not become slower.
   double places() const { return places_; }
   // Returns whether the places have risen, and the answers that show the effect are not due yet.
-  bool is_unproven() const { return places_ > 0 && unproven_for_ > 0; }
+  bool is_unproven() const { return places_ > 0 && now_ < proven_at_; }
   // AnswerTimes::Useful a second in calm, also of the traffic that only published ports have seen.
   double calm_useful() const { return calm_useful_; }
 
  private:
-  void CountArrivals(double seconds, const LimitTick& tick);
+  struct Look {
+    double at = 0;
+    double useful = 0;
+  };
 
+  void Count(double seconds, const LimitTick& tick);
+  // Returns AnswerTimes::Useful a second in the last `seconds`. Two waves of answers that far apart never both count.
+  double UsefulRate(double seconds) const;
+
+  // Times are seconds.
+  double now_ = 0;
+  std::deque<Look> looks_;  // those with answers
   double places_ = 0;
-  double unproven_for_ = 0;  // seconds
+  double proven_at_ = 0;
+  double slowdown_ = 0;  // the stretch of answers that have not waited; 0: none
+  double span_ = 0;      // the time of such an answer
   double calm_useful_ = 0;
-  double useful_ = 0;  // AnswerTimes::Useful a second, in about the last half of an answer's time
   double open_before_ = 0;
   double arrivals_ = 0;  // in about the last second
   double passed_ = 0;    // requests a second that published ports let pass in calm

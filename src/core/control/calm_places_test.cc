@@ -41,12 +41,14 @@ void OverflowAfter(const Slowdown& slowdown, ModelledSite& site) {
   site.visitors = site.passed_visitors = slowdown.visitors;
 }
 
+// The limit of an overflow begins at 4, so answers of over a second double it too slowly for a few requests.
 TEST(CalmPlaces, APortTellsTheTrafficThatTheDoorHasNotSeen) {
   for (const Slowdown& slowdown : kSlowdowns) {
     for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
       ModelledSite site(seed);
       OverflowAfter(slowdown, site);
-      EXPECT_EQ(site.Run(30).Refused(), 0) << fmt::format("to {} s, seed {}", slowdown.after, seed);
+      EXPECT_LE(site.Run(30).Refused(), slowdown.after > 1 ? 5 : 0)
+          << fmt::format("to {} s, seed {}", slowdown.after, seed);
     }
   }
 }
@@ -91,18 +93,34 @@ TEST(CalmPlaces, AnAppWithoutRoomDoesNotGetEverMoreRequests) {
   }
 }
 
+TEST(CalmPlaces, ASlowSpellOfFewWorkersLeavesNoBacklogInsideTheApp) {
+  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+    ModelledSite site(seed);
+    site.page.seconds = 0.1;
+    site.visitors = 25;
+    site.Run(30);
+    site.page.seconds = 2;
+    const double inside = site.Run(3).inside_max;
+    site.page.seconds = 0.1;
+    EXPECT_LE(std::max(inside, site.Run(10).inside_max), 5 * site.workers) << "seed " << seed;
+    EXPECT_GT(site.Run(10).whole, 0.8 * 10 * site.visitors) << "seed " << seed;
+  }
+}
+
 // Returns the places after two seconds in which 4 requests are inside and more wait.
 double PlacesFor(const AnswerTimes& latest, const AnswerTimes& calm, LimitTick tick) {
   CalmPlaces places;
   tick.inside = 4;
   tick.queued = 20;
+  tick.answers = latest;
+  tick.answers.Scale(0.1 * tick.inside / latest.took);
   for (int i = 0; i < 20; ++i) places.Step(0.1, tick, latest, calm);
   return places.places();
 }
 
 TEST(CalmPlaces, OnlyALossOfThroughputEarnsThemAndNeverAnOverload) {
   const AnswerTimes slow{16, 16 * 0.1, 16 * 1.0}, busy{20, 2, 2}, quiet{2, 0.2, 0.2};
-  EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.1}), 30);
+  EXPECT_NEAR(PlacesFor(slow, busy, {.usual = 0.1}), 2 * 4, 1);
   EXPECT_EQ(PlacesFor(slow, quiet, {.usual = 0.1}), 0) << "the app serves more than in calm";
   EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.1, .has_refused = true}), 0);
   EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.5}), 0) << "its pages are late";
