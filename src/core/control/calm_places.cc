@@ -9,8 +9,9 @@
 namespace hs {
 namespace {
 
-constexpr double kRestored = 0.6;  // of the throughput in calm
+constexpr double kLoss = 0.8, kRestored = 0.6;  // of the throughput in calm
 constexpr double kEnoughAnswers = 3;
+constexpr double kClearStretch = 5;
 constexpr double kRise = 1.25;
 // More arrivals than so many times those of the calm, plus so many a second, are a storm.
 constexpr double kSteady = 2, kChance = 3;
@@ -54,7 +55,10 @@ void CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes& 
     places_ = slowdown_ = 0;
     return;
   }
-  const bool serves_less = tick.queued > 0 && stretch > kTimely && tick.inside < calm_useful_ * stretch;
+  // Near the capacity, the limit's own queue inside the replicas can look like a small slowdown.
+  const bool is_clear = stretch > kClearStretch || UsefulRate(kRise * work_took) < kLoss * calm_useful_;
+  const bool serves_less =
+      tick.queued > 0 && stretch > kTimely && tick.inside < calm_useful_ * stretch && is_clear;
   const bool is_steady = arrivals_ <= kSteady * calm.count + kChance;
   if (slowdown_ == 0 && !(serves_less && is_steady)) return;
   if (slowdown_ == 0 || (stretch > slowdown_ && UsefulRate(span_) >= kRestored * calm_useful_)) {
