@@ -94,7 +94,7 @@ TEST(CalmPlaces, AnAppWithoutRoomDoesNotGetEverMoreRequests) {
     site.slowed = 15;
     const double capacity = site.Capacity() / site.slowed;
     EXPECT_LT(site.Run(15).inside_max, 2.5 * site.visitors * 0.75) << "seed " << seed;
-    EXPECT_GT(site.Run(30).whole, 0.8 * 30 * capacity) << "seed " << seed;
+    EXPECT_GT(site.Run(30).whole, 0.85 * 30 * capacity) << "seed " << seed;
   }
 }
 
