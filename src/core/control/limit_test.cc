@@ -195,9 +195,8 @@ TEST(ConcurrencyLimit, AFewLateAnswersDoNotCutItBelowWhatTheCalmNeeds) {
   // Three workers are busy.
   for (int i = 0; i < 600; ++i, now += 100ms)
     limit.Step(now, {.answers = {1.5, 0.3, 0.3}, .inside = 3, .usual = 0.2});
-  // After a refusal, CalmPlaces has no part in it.
   for (int i = 0; i < 4; ++i, now += 100ms)
-    limit.Step(now, {.answers = {1, 0.2, 0.9}, .inside = 8, .queued = 5, .usual = 0.2, .has_refused = true});
+    limit.Step(now, {.answers = {1, 0.2, 0.9}, .inside = 8, .queued = 5, .usual = 0.2});
   ASSERT_FALSE(limit.open());
   EXPECT_GE(limit.limit(), 7U);
 }
