@@ -4,7 +4,13 @@
 
 namespace hs::wire {
 
-// Not in the unnamed namespace: UnpackList finds it by its argument Check.
+// Not in the unnamed namespace: UnpackList finds them by their argument Check.
+static void Unpack(const pb::KindTimes& in, KindTimes& out, Check& check) {
+  out.kind = in.kind();
+  if (check.TakeCount(in.timed_size(), kTimeClasses, "timed"))
+    std::ranges::copy(in.timed(), out.timed.begin());
+}
+
 static void Unpack(const pb::ReplicaSample& in, ReplicaSample& out, Check& check) {
   out.replica = ReplicaId{in.replica()};
   check.Need(in.replica() != 0, "replica", "is zero");
@@ -24,6 +30,7 @@ static void Unpack(const pb::ReplicaSample& in, ReplicaSample& out, Check& check
   out.uploading = in.uploading();
   out.lasting = std::min(in.lasting(), in.waiting());
   out.overdue = std::min(in.overdue(), in.waiting());
+  UnpackList(in.kinds(), out.kinds, kSampledKindsMax, "kinds", check);
   if (in.liveness() <= static_cast<std::uint32_t>(Liveness::kUnresponsive))
     out.liveness = static_cast<Liveness>(in.liveness());
 }
@@ -48,6 +55,11 @@ void Pack(const AnswerReport& in, pb::AnswerReport& out) {
     packed.set_lasting(sample.lasting);
     packed.set_overdue(sample.overdue);
     packed.set_liveness(static_cast<std::uint32_t>(sample.liveness));
+    for (const KindTimes& times : sample.kinds) {
+      pb::KindTimes& kind = *packed.add_kinds();
+      kind.set_kind(times.kind);
+      for (const std::uint32_t count : times.timed) kind.add_timed(count);
+    }
   }
 }
 

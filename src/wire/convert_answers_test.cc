@@ -16,6 +16,13 @@ TEST(ConvertAnswers, SamplesComeBackAndImpossibleOnesAreRefused) {
   EXPECT_FALSE(DecodeLinkMessage(EncodeLinkMessage(report)));
 }
 
+TEST(ConvertAnswers, TheTimesOfABoundedNumberOfKindsComeBack) {
+  AnswerReport report{{{.replica = ReplicaId{1}, .service = "web", .kinds = {{7, {0, 2}}, {9, {5}}}}}};
+  EXPECT_EQ(std::get<AnswerReport>(DecodeLinkMessage(EncodeLinkMessage(report)).value()), report);
+  report.samples[0].kinds.resize(kSampledKindsMax + 1);
+  EXPECT_FALSE(DecodeLinkMessage(EncodeLinkMessage(report)));
+}
+
 TEST(ConvertAnswers, AnEjectionTravelsWithItsReplica) {
   NodeReport report;
   report.replicas = {{.id = ReplicaId{1},

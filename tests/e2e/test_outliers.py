@@ -133,6 +133,15 @@ class ThreeBoxes(OutlierCase):
         self.assertEqual(self.told("replica.ejected"), [])
         self.assertEqual(self.pids("web"), before)
 
+    def test_a_replica_that_gets_the_slow_pages_by_its_turn_stays(self):
+        self.deploy()
+        door = self.cluster.nodes[0].door
+        self.client().stop()
+        self.assertEqual(len({get(door, "/report")[1]["x-replica"] for _ in range(6)}), 3)
+        answers = [get(door, path) for path in ("/report", "/", "/") * 16]
+        self.assertEqual(self.told("replica.ejected"), [])
+        self.assertEqual({answer[0] for answer in answers}, {200})
+
     @long_only
     def test_a_box_whose_replicas_fall_sick_twice_is_left(self):
         self.deploy()

@@ -45,16 +45,35 @@ TEST(OutlierDetector, ErrorsThatMoveToThePeersEndTheEjectionAlsoAfterFewRequests
   EXPECT_EQ(replica.told, "replica.returned remedy.suspended ");
 }
 
-TEST(OutlierDetector, AReplicaThatGetsThePagesOfAnOverloadStaysUnlessTheyAreSlowerThere) {
-  for (const Duration page : {300ms, 5000ms}) {
-    ReplicaSample mixed = QuickSample(20, 0), pages = QuickSample(0, 0);
-    mixed.counts.requests += mixed.counts.timed[TimeClassOf(300ms)] = 4;
-    pages.counts.requests = pages.counts.timed[TimeClassOf(page)] = 4;
-    pages.crowded = true;
-    WatchedReplica replica;
-    replica.Run(20s, mixed, mixed);
-    replica.RunUntilTold(pages, mixed);
-    EXPECT_EQ(replica.told, page == 300ms ? "" : "replica.ejected ");
+ReplicaSample With(ReplicaSample sample, std::uint32_t answers, std::uint32_t kind, Duration took) {
+  sample.counts.requests += answers;
+  sample.counts.timed[TimeClassOf(took)] += answers;
+  CountKind(sample.kinds, kind, took, answers);
+  return sample;
+}
+
+TEST(OutlierDetector, AnAnswerIsSlowOnlyBesideThoseOfItsOwnKind) {
+  constexpr std::uint32_t kAsset = 1, kPage = 2, kOther = 3;
+  struct Row {
+    const char* why;
+    std::uint32_t kind;
+    Duration took;
+    bool is_ejected;
+  };
+  for (const Row& row : {Row{"it gets the pages", kPage, 300ms, false},
+                         {"its pages are slower", kPage, 5s, true},
+                         {"its assets take as long as pages", kAsset, 300ms, true},
+                         {"no peer shows that this time is usual", kOther, 300ms, true}}) {
+    for (const bool crowded : {false, true}) {
+      for (const std::uint32_t assets : {20U, 200U}) {
+        const ReplicaSample mixed = With(With({}, assets, kAsset, 1ms), 4, kPage, 300ms);
+        WatchedReplica replica;
+        replica.Run(20s, mixed, mixed);
+        replica.RunUntilTold(With({.crowded = crowded}, 4, row.kind, row.took), mixed);
+        EXPECT_EQ(replica.told, row.is_ejected ? "replica.ejected " : "")
+            << row.why << ", " << crowded << ", " << assets;
+      }
+    }
   }
 }
 

@@ -57,6 +57,8 @@ std::optional<OutlierEvidence> CompareSince(const OutlierCase& of, Symptom sympt
     if (found.slow_class == 0) return std::nullopt;
   }
   found.own = BadOf(of.own, found, from);
+  if (symptom == Symptom::kSlow && found.own.bad > 0)
+    found.own.bad -= std::min(found.own.bad, CountUsualForTheirKind(of, found.slow_class, from));
   if (found.own.bad < 2) return std::nullopt;
   found.peers = PeersSince(of, found, peers_from);
   if (!IsClearlyWorse(of, symptom, found.own.share(), found.peers.share())) return std::nullopt;
@@ -135,7 +137,7 @@ std::optional<OutlierEvidence> FindOutlier(const OutlierCase& of, Time since) {
       const auto found = CompareSince(of, symptom, from, doubt);
       if (!found || !PrecedesPeers(of, *found, from)) continue;
       if (symptom == Symptom::kSlow && (MayOnlyHoldPolls(of, from) || MayBeCold(of, *found, from) ||
-                                        MayBeItsBox(of, *found, from) || MayOnlyGetPages(of, *found, from)))
+                                        MayBeItsBox(of, *found, from) || MayShareAnOverload(of, from)))
         continue;
       // The peers' last 30 s are the larger sample. Their recent answers may be the better ones, after a shared outage.
       const double chance =

@@ -1,6 +1,7 @@
 #include "core/health/outlier_excuses.h"
 
 #include <algorithm>
+#include <map>
 
 namespace hs {
 namespace {
@@ -113,23 +114,25 @@ bool MayBeItsBox(const OutlierCase& of, const OutlierEvidence& found, Time from)
   return lately.all > 0 && lately.share() < 0.8;
 }
 
-// In an overload, doors do not give each box the same mix of pages and assets, and each box has its own limit.
 // A queue at this replica alone may also be the work of its sickness.
-bool MayOnlyGetPages(const OutlierCase& of, const OutlierEvidence& found, Time from) {
-  const AnswerCounts own = of.own.Sum(from);
-  if (CountTimed(own) == 0) return false;
-  if (std::ranges::any_of(of.peers, [&](const AnswerHistory* peer) { return WasOverloaded(*peer, of.now); }))
-    return true;
-  if (std::ranges::none_of(of.own.exact, &AnswerHistory::Entry::crowded)) return false;
-  std::size_t median = found.slow_class;
-  while (median + 1 < kTimeClasses && SlowOf(own, median + 1).share() >= 0.5) ++median;
-  Proportion alike{};
-  for (const AnswerHistory* peer : of.peers) {
-    const Proportion slow = SlowOf(peer->Sum(from), std::max(found.slow_class, median - 1));
-    alike.bad += slow.bad;
-    alike.all += slow.all;
+bool MayShareAnOverload(const OutlierCase& of, Time from) {
+  return CountTimed(of.own.Sum(from)) > 0 && std::ranges::any_of(of.peers, [&](const AnswerHistory* peer) {
+           return WasOverloaded(*peer, of.now);
+         });
+}
+
+std::uint32_t CountUsualForTheirKind(const OutlierCase& of, std::size_t slow_class, Time from) {
+  std::map<std::uint32_t, AnswerCounts> own, peers;
+  of.own.SumKinds(from, own);
+  for (const AnswerHistory* peer : of.peers) peer->SumKinds(of.now - kAnswersExact, peers);
+  std::uint32_t usual = 0;
+  for (const auto& [kind, counts] : own) {
+    const auto reference = peers.find(kind);
+    if (reference == peers.end()) continue;
+    const std::size_t slow_for_kind = std::max(slow_class, SlowClass(reference->second, of.policy));
+    usual += SlowOf(counts, slow_class).bad - SlowOf(counts, slow_for_kind).bad;
   }
-  return alike.all > 0 && alike.share() >= 0.1;
+  return usual;
 }
 
 bool MayStillBeStarting(const OutlierCase& of) {

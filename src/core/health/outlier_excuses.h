@@ -20,9 +20,13 @@ bool MayOnlyHoldPolls(const OutlierCase& of, Time from);
 bool MayBeCold(const OutlierCase& of, const OutlierEvidence& found, Time from);
 bool MayBeItsBox(const OutlierCase& of, const OutlierEvidence& found, Time from);
 
-// Returns whether the replica responds, and an overload explains its times: a peer has had a lasting queue, or the
-// replica has had a queue and its slow responses are like those of a tenth of its peers'.
-bool MayOnlyGetPages(const OutlierCase& of, const OutlierEvidence& found, Time from);
+// Returns whether the replica has responded since `from`, and a peer has had a lasting queue. In an overload each box
+// has its own limit, and the queue moves from box to box.
+bool MayShareAnOverload(const OutlierCase& of, Time from);
+
+// Returns how many of the replica's responses since `from` are in `slow_class` or above, but are not slow beside the
+// peers' responses to the same kind of request. Doors do not give each replica the same mix of pages and assets.
+std::uint32_t CountUsualForTheirKind(const OutlierCase& of, std::size_t slow_class, Time from);
 
 // Returns whether the replica is still in its warm-up period and has had no successful response. Replacing it
 // would not help, since a new replica would start with the same errors.

@@ -32,6 +32,12 @@ AnswerCounts AnswerHistory::Sum(Time from, Time to) const {
   return sum;
 }
 
+void AnswerHistory::SumKinds(Time from, std::map<std::uint32_t, AnswerCounts>& kinds) const {
+  for (auto entry = exact.rbegin(); entry != exact.rend() && entry->at > from; ++entry) {
+    for (const KindTimes& times : entry->kinds) AddTo(kinds[times.kind], {.timed = times.timed});
+  }
+}
+
 std::uint32_t AnswerHistory::Overdue(Duration age) const {
   std::uint64_t ended = 0;
   for (auto entry = exact.rbegin(); entry != exact.rend(); ++entry) {
@@ -53,7 +59,8 @@ void AnswerTable::Take(Time now, const AnswerReport& report) {
     const auto [at, fresh] = replicas_.try_emplace(sample.replica);
     AnswerHistory& history = at->second;
     if (fresh) history = {sample.service, sample.spec, now, {}, {}};
-    history.exact.push_back({now, sample.counts, sample.waiting, sample.crowded, sample.liveness});
+    history.exact.push_back(
+        {now, sample.counts, sample.waiting, sample.crowded, sample.liveness, sample.kinds});
     history.start.Add(now, sample.counts);
     MergeOld(now, history);
   }

@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "core/model/answers.h"
 #include "core/model/first_answers.h"
@@ -25,6 +26,7 @@ struct AnswerHistory {
     std::uint32_t waiting = 0;
     bool crowded = false;
     Liveness liveness = Liveness::kUnknown;
+    std::vector<KindTimes> kinds{};  // An entry that sums several samples has none.
   };
   std::string service;
   SpecHash spec;
@@ -36,6 +38,8 @@ struct AnswerHistory {
 
   // Sums the samples that arrived in (`from`, `to`].
   AnswerCounts Sum(Time from, Time to = kNever) const;
+  // Adds the times of the individual samples after `from` to `kinds`.
+  void SumKinds(Time from, std::map<std::uint32_t, AnswerCounts>& kinds) const;
   // Returns a lower bound on the number of requests that have waited for `age` or longer at the newest
   // sample.
   std::uint32_t Overdue(Duration age) const;

@@ -34,6 +34,15 @@ struct AnswerCounts {
   friend bool operator==(const AnswerCounts&, const AnswerCounts&) = default;
 };
 
+inline constexpr std::size_t kSampledKindsMax = 8;
+
+// The part of AnswerCounts::timed that belongs to one kind of request (core/control/request_kinds.h), without failures.
+struct KindTimes {
+  std::uint32_t kind = 0;  // a hash that is the same on every box
+  std::array<std::uint32_t, kTimeClasses> timed{};
+  friend bool operator==(const KindTimes&, const KindTimes&) = default;
+};
+
 // The result of the probe that a box sends to a local replica whose requests have long gone unanswered
 // (core/worker/hang_probes.h).
 enum class Liveness : std::uint8_t { kUnknown = 0, kAlive = 1, kUnresponsive = 2 };
@@ -61,6 +70,8 @@ struct ReplicaSample {
   // Counts those of `waiting` whose kind is known to be answered promptly, and which have waited at least 5 s
   // and ten times as long as usual. It is 0 for plain TCP, and from released versions.
   std::uint32_t overdue = 0;
+  // At most kSampledKindsMax kinds. It is empty for plain TCP, and from released versions.
+  std::vector<KindTimes> kinds{};
   friend bool operator==(const ReplicaSample&, const ReplicaSample&) = default;
 };
 

@@ -57,6 +57,18 @@ void AddTo(AnswerCounts& sum, const AnswerCounts& part) {
   for (std::size_t i = 0; i < kTimeClasses; ++i) AddCapped(sum.timed[i], part.timed[i]);
 }
 
+void CountKind(std::vector<KindTimes>& kinds, std::uint32_t kind, Duration took, std::uint32_t answers) {
+  auto found = std::ranges::find(kinds, kind, &KindTimes::kind);
+  if (found == kinds.end()) found = kinds.insert(found, {.kind = kind});
+  AddCapped(found->timed[TimeClassOf(took)], answers);
+  if (kinds.size() <= kSampledKindsMax) return;
+  kinds.erase(std::ranges::min_element(kinds, {}, [](const KindTimes& times) {
+    double seconds = 0;
+    for (std::size_t i = 1; i < kTimeClasses; ++i) seconds += times.timed[i] * ToSeconds(StartOfClass(i));
+    return seconds;
+  }));
+}
+
 Proportion SlowOf(const AnswerCounts& counts, std::size_t from) {
   Proportion slow{counts.abandoned, counts.abandoned};
   for (std::size_t i = 0; i < kTimeClasses; ++i) {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "core/model/answers.h"
 
@@ -32,6 +33,8 @@ double ChanceOfWorse(Proportion suspect, Proportion reference);
 
 // Adds `part` to `sum`. The counts saturate instead of overflowing.
 void AddTo(AnswerCounts& sum, const AnswerCounts& part);
+// Counts answers of one kind. Beyond kSampledKindsMax kinds, the one whose answers have taken the least time is dropped.
+void CountKind(std::vector<KindTimes>& kinds, std::uint32_t kind, Duration took, std::uint32_t answers = 1);
 
 inline Proportion ErrorsOf(const AnswerCounts& counts) { return {counts.errors, counts.requests}; }
 // Errors are often quick, so the times of answers with many of them are no measure for others.

@@ -70,7 +70,9 @@ void AnswerSampler::Look(Time now, const ReplicaLook& tick, std::uint32_t answer
   for (const TimedAnswers& answers : tick.answers) {
     const auto within =
         std::chrono::duration_cast<Duration>(std::chrono::duration<double>(answers.seconds_max * 0.9));
-    counts.timed[TimeClassOf(within)] += static_cast<std::uint32_t>(answers.count);
+    const auto count = static_cast<std::uint32_t>(answers.count);
+    counts.timed[TimeClassOf(within)] += count;
+    if (answers.kind != 0) CountKind(sample_.kinds, answers.kind, within, count);
   }
   AddTo(sample_.counts, counts);
   sample_.waiting = static_cast<std::uint32_t>(std::max(0.0, tick.inside - tick.streams - tick.open_ended));
@@ -90,6 +92,7 @@ std::optional<ReplicaSample> AnswerSampler::Take() {
   if (sample_.counts == AnswerCounts{} && sample_.waiting == 0 && !waited) return std::nullopt;
   ReplicaSample sample = sample_;
   sample_.counts = {};
+  sample_.kinds.clear();
   return sample;
 }
 

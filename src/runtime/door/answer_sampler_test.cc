@@ -22,6 +22,19 @@ TEST(AnswerSampler, A503ThatTheTableCountsEarlyWaitsForItsError) {
   EXPECT_EQ(sampler.Take().value().counts, (AnswerCounts{.requests = 2, .errors = 2, .unavailable = 1}));
 }
 
+TEST(AnswerSampler, ASampleKeepsTheKindsThatTookTheMostTime) {
+  AnswerSampler sampler;
+  ReplicaLook tick;
+  for (std::uint32_t asset = 1; asset <= 20; ++asset) tick.answers.push_back({0.01, 3, asset});
+  tick.answers.push_back({1, 2, 77});
+  sampler.Look(Time{}, tick, 62, {}, false);
+  const ReplicaSample sample = sampler.Take().value();
+  ASSERT_EQ(sample.kinds.size(), kSampledKindsMax);
+  EXPECT_EQ(sample.kinds.back(), (KindTimes{77, {0, 0, 0, 0, 0, 0, 2}}));
+  sampler.Look(Time{} + 300ms, {.answers = {{0.01, 1}}}, 1, {}, false);
+  EXPECT_TRUE(sampler.Take().value().kinds.empty());
+}
+
 TEST(AnswerSampler, OnlyALongWaitForHeadersMakesARequestAbandoned) {
   AnswerSampler sampler;
   ReplicaLook tick;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "core/control/request_kinds.h"
 
@@ -150,7 +151,8 @@ ReplicaLook AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now
     if (is_late && row.time_class > 0 && known.Lasts(row.kind)) {
       look.lasted += answers;
     } else {
-      look.answers.push_back({seconds_max, answers});
+      const auto hash = static_cast<std::uint32_t>(has_failed || row.kind.empty() ? 0 : Hash64(row.kind));
+      look.answers.push_back({seconds_max, answers, hash});
     }
   }
   std::ranges::stable_sort(look.answers, {}, &TimedAnswers::seconds_max);

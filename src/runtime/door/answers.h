@@ -55,6 +55,7 @@ Result<std::map<std::string, std::map<std::string, OpenKind>>> ParseOpenKinds(st
 struct TimedAnswers {
   double seconds_max = 0;  // the class's upper bound on the time to the response headers
   double count = 0;
+  std::uint32_t kind = 0;  // as KindTimes::kind. 0: not measured, or failures
 };
 
 // The measurements of one replica since the last look.

@@ -96,13 +96,16 @@ void Answers::Send(ReplicaId id, HostIndex host) {
   const bool overdue = !behaviour.lasting && request.lasted > kOverdueAfter;
   if (overdue) world_.At(world_.now() + kOverdueAfter, [this, id] { ++targets_[id].overdue; });
   if (behaviour.lasting) ++targets_[id].lasting;
-  world_.At(world_.now() + request.lasted, [this, id, request, overdue, lasting = behaviour.lasting] {
+  world_.At(world_.now() + request.lasted, [this, id, request, overdue, behaviour] {
     Target& target = targets_[id];
     --target.open;
     if (overdue) --target.overdue;
-    if (lasting) --target.lasting;
+    if (behaviour.lasting) --target.lasting;
     CountRequest(request, target.counts);
-    if (request.status != 0 && !lasting) ++target.counts.timed[TimeClassOf(request.lasted)];
+    if (request.status != 0 && !behaviour.lasting) {
+      ++target.counts.timed[TimeClassOf(request.lasted)];
+      if (request.status < 500) CountKind(target.kinds, behaviour.kind, request.lasted);
+    }
     ServeQueue();
   });
 }
@@ -116,7 +119,8 @@ void Answers::Sample(HostIndex host) {
                                 .waiting = target.open,
                                 .crowded = !queue_.empty(),
                                 .lasting = target.lasting,
-                                .overdue = target.overdue});
+                                .overdue = target.overdue,
+                                .kinds = std::exchange(target.kinds, {})});
   }
   if (!measured.samples.empty() && world_.host(host).Thinking()) world_.Feed(host, std::move(measured));
   if (world_.now() < end_) world_.At(world_.now() + kSampleEvery, [this, host] { Sample(host); });

@@ -21,6 +21,7 @@ struct Behaviour {
   double seconds = 0.003;    // the median; single times are up to twice as short or long
   bool unavailable = false;  // Its errors have status 503.
   bool lasting = false;      // Its kind is known to last. All other kinds are known to be answered promptly.
+  std::uint32_t kind = 1;
 };
 
 struct AnswersOptions {
@@ -58,6 +59,7 @@ class Answers : public Watcher {
     HostIndex host = 0;
     std::uint32_t open = 0, lasting = 0, overdue = 0;
     AnswerCounts counts{};
+    std::vector<KindTimes> kinds{};
   };
   void Arrive();
   bool Dispatch();  // Returns false if all ready replicas are full.

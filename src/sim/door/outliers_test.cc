@@ -111,6 +111,22 @@ TEST(Outliers, PartialFailuresAndHangsAreFoundToo) {
   }
 }
 
+TEST(Outliers, AReplicaThatGetsMostOfThePagesStays) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    Ward ward(seed);
+    ward.Begin();
+    Prng prng(seed);
+    ReplicaId unlucky{};
+    ward.answers.SetBehaviour([&](HostIndex, ReplicaId id, const Process&) {
+      return prng.Chance(id == unlucky ? 0.9 : 0.05) ? Behaviour{.seconds = 0.3, .kind = 2} : Behaviour{};
+    });
+    ward.world.RunFor(10s);
+    unlucky = ward.First();
+    ward.world.RunFor(60s);
+    EXPECT_EQ(ward.first_ejection, "") << "seed " << seed;
+  }
+}
+
 TEST(Outliers, AReplicaThatRecoversReturns) {
   Ward ward;
   ward.Begin();

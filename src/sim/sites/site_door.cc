@@ -148,6 +148,8 @@ void SiteDoor::RecordResponse(std::uint64_t number, ReplicaId from, SiteResponse
   CountRequest({.status = response.status}, counts);
   const bool lasted = !server.tcp && exchange.request.polls && kinds.polls_last && took >= kProxyOverdueLeast;
   if (!lasted) ++counts.timed[server.tcp ? 0 : TimeClassOf(took)];
+  if (!lasted && !server.tcp && response.status < 500)
+    CountKind(server.kinds, exchange.request.polls ? 2 : 1, took);
   if (server.tcp && response.status < 500) ++counts.connections;
   Finish(number, response);
 }
@@ -221,7 +223,8 @@ void SiteDoor::ReportSample(HostIndex host) {
                                   .waiting = server.open,
                                   .speaks_http = server.service != kSiteDatabase,
                                   .lasting = server.lasting,
-                                  .overdue = server.overdue});
+                                  .overdue = server.overdue,
+                                  .kinds = std::exchange(server.kinds, {})});
   }
   if (measured.samples.empty()) return;
   ScheduleSample(host);

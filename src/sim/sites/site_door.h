@@ -43,6 +43,7 @@ class SiteDoor : public Watcher {
     std::uint32_t open = 0, lasting = 0, overdue = 0;
     std::uint64_t turn = 0;  // the number of its last request
     AnswerCounts counts{};
+    std::vector<KindTimes> kinds{};
     bool reported_waiting = false;
     bool used = false;  // It had a request since the last load report.
   };
