@@ -129,7 +129,9 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   double raised = std::min(kGrowth * working_, kGain * asked);
   // Slow answers cannot raise the limit before the queue's deadline. No request is refused without a sign of saturation.
   const double last_moment = 0.75 * ToSeconds(kQueueDeadline);
-  if (tick.answers.Weight(tick.usual) > 0.5) keeps_up_ = round_.inside_seconds <= kGain * answers.normal;
+  // The first few answers may be those of requests that came before the crowd.
+  if (tick.answers.Weight(tick.usual) > 0.5)
+    keeps_up_ = answers.Weight(tick.usual) > 3 && round_.inside_seconds <= kGain * answers.normal;
   const bool can_take_all = keeps_up_ || asked <= kUnhindered * tick.inside;
   const bool is_too_slow = can_take_all ? tick.usual >= last_moment / kGrowth
                                         : tick.usual >= last_moment && !tick.shares_processor;

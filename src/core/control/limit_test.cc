@@ -201,6 +201,15 @@ TEST(ConcurrencyLimit, AFewLateAnswersDoNotCutItBelowWhatTheCalmNeeds) {
   EXPECT_GE(limit.limit(), 7U);
 }
 
+TEST(ConcurrencyLimit, OneTimelyAnswerDoesNotLetAWholeStormIn) {
+  ConcurrencyLimit limit;
+  Time now{1s};
+  const std::uint32_t calm = limit.Step(now, {.inside = 2, .usual = 0.8});
+  limit.Step(now += 100ms, {.answers = {1, 0.8, 0.8}, .inside = 8, .queued = 10, .usual = 0.8});
+  for (int i = 0; i < 30; ++i) limit.Step(now += 100ms, {.inside = 8, .queued = 100, .usual = 0.8});
+  EXPECT_EQ(limit.limit(), calm);
+}
+
 TEST(ConcurrencyLimit, ManyAtOnceAreNoOverload) {
   for (const double seconds : {0.005, 0.05, 0.3, 1.0, 2.0, 3.0, 8.0}) {
     for (const bool random : {false, seconds <= 1}) {

@@ -107,7 +107,11 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
     kind.learned = 1;
     if (kind.unhindered > 0 && kind.inside + answers.count > inside_before_ / 2) RaiseUsual(kind.normal);
   } else if (quiet || (!waiting && kind.learned < (has_refused_ ? kQuietInside : kLearnedMax))) {
-    kind.normal += (mean - kind.normal) * answers.count / (kind.learned + answers.count);
+    // Requests that share a processor make each other slower, so those that were alone outweigh them.
+    const double weight = answers.count / std::pow(std::clamp(sharing_, 1.0, kQuietInside), 3);
+    const double weights = kind.learned * kind.weight + weight;
+    kind.normal += (mean - kind.normal) * weight / weights;
+    kind.weight = weights / (kind.learned + answers.count);
     kind.learned = std::min(kLearnedMax, kind.learned + answers.count);
   } else if (kind.learned == 1 && kind.role == Role::kWork && kind.latest.count >= 2 * kQuietInside) {
     kind.learned = kGuessed;
@@ -400,6 +404,8 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   share.plain = pace_ >= kPlainPace && usual() < kPlainSeconds && share.places == 0 && !waiting;
   was_plain_ = share.plain;
   inside_before_ = tick.inside - share.places;
+  if (inside_before_ < 1) sharing_ = 0;
+  if (tick.Computes()) sharing_ = std::max(sharing_, inside_before_);
   Forget();
   return share;
 }

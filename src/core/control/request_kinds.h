@@ -111,6 +111,7 @@ class RequestKinds {
     Role role = Role::kWork;
     double normal = 0;   // seconds
     double learned = 0;  // The number of answers behind `normal`, up to a bound. 0: `normal` is unknown.
+    double weight = 1;   // the mean weight of those answers
     double unhindered =
         0;  // the time of its first answers if nothing held them up, until the app shows room for a crowd
     double former = 0;                      // the highest `normal` of the last minutes
@@ -179,6 +180,7 @@ class RequestKinds {
   double busy_ = 0;     // the normal times of a second's answers
   double stretch_ = 1;  // of the last look with answers
   double inside_before_ = 0;
+  double sharing_ = 0;  // the most requests inside while the replicas computed, since they were last idle
   OpenLevels unnamed_;  // the requests inside that came while the service was plain
   bool was_plain_ = false;
   bool has_refused_ = false;

@@ -267,6 +267,31 @@ TEST(ServiceLimiter, PagesThatAPortLetPassMayKeepTheProcessorBusyForLong) {
   }
 }
 
+// WordPress on a small box. Its calm has small crowds by chance, and one of its pages may end just as the storm begins.
+TEST(ServiceLimiter, ABusyCalmDoesNotSpoilTheStormOfPagesThatShareAProcessor) {
+  for (const double seconds : {0.45, 0.6}) {
+    std::vector<double> served;
+    for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+      ModelledSite site(seed);
+      site.workers = 1;
+      site.computes = true;
+      site.page.seconds = seconds;
+      site.asset = {"2f", 0.004};
+      site.assets = 5;
+      site.visitors = 1;
+      site.Run(30);
+      site.visitors = 20 * site.Capacity();
+      site.Run(5);
+      served.push_back(site.Run(35).whole / 35 / site.Capacity());
+    }
+    std::ranges::sort(served);
+    fmt::print("pages of {} s: worst {:.2f}, 5th percentile {:.2f}, median {:.2f}\n", seconds, served[0],
+               served[10], served[100]);
+    EXPECT_GT(served[0], 0.5);
+    EXPECT_GT(served[50], 0.85);
+  }
+}
+
 // Returns the room after a look every 100 ms.
 std::uint32_t RoomAfter(Duration length, const QueueTick& tick, QueueRoom& room, Time& now) {
   for (const Time end = now + length; now < end;) room.Step(now += 100ms, tick);
