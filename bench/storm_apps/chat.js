@@ -1,5 +1,6 @@
 // A Node app with pages, assets, long polls and web sockets on one event loop.
 // A page blocks that loop for 50 ms, as rendering does, but uses no CPU.
+// /search only waits for a third party, for 200 ms. After /slow-down that takes 1.5 s.
 const crypto = require('crypto');
 const fs = require('fs');
 const http = require('http');
@@ -10,6 +11,7 @@ const WEB_SOCKET_GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';  // RFC 6455
 const assets = new Map(fs.readdirSync('/app/public/static').map(
     name => [`/static/${name}`, fs.readFileSync(`/app/public/static/${name}`)]));
 let listeners = 0;
+let searchMs = 200;
 
 function countUntilClosed(stream) {
   listeners++;
@@ -20,6 +22,8 @@ const server = http.createServer((request, response) => {
   if (assets.has(request.url)) return response.end(assets.get(request.url));
   if (request.url === '/health') return response.end('ok');
   if (request.url === '/listeners') return response.end(String(listeners));
+  if (request.url === '/slow-down') return response.end(String(searchMs = 1500));
+  if (request.url === '/search') return setTimeout(() => response.end('Chat room'), searchMs);
   if (request.url === '/poll') {
     countUntilClosed(response);
     const timer = setTimeout(() => response.end('No news'), POLL_MS);

@@ -100,6 +100,14 @@ def below_capacity(run: Run) -> None:
     run.report_failures("failed at 70 % of capacity", crowd)
 
 
+def slower_dependency(run: Run) -> None:
+    crowd = run.visitors("visitors", [(15, run.seconds)], "--page", "/search")
+    time.sleep(run.calm.stop)
+    run.stage.ask_replica("/slow-down")
+    run.finish()
+    run.report_failures("failed although the app has room", crowd)
+
+
 def start_listeners(run: Run, count: int, *words: str) -> Crowd:
     ramp = max(1, run.calm.stop // 3)
     return run.start("listeners", [(0, ramp), (0, run.seconds - ramp)], "--listeners", str(count), "--marker", "No news",
@@ -168,6 +176,8 @@ CASES = {
     "flood": Case(GUNICORN, flood, (5,)),
     "flood-proxy": Case(GUNICORN, functools.partial(flood, words=("--proxy", PROXY)), (5,)),
     "below": Case(GUNICORN, below_capacity, ()),
+    "slower": Case(NODE, slower_dependency, ()),
+    "ports-slower": Case(behind_ports(NODE).site, slower_dependency, ()),
     "polls": Case(NODE, functools.partial(reconnect, words=("--page", "/poll")), ()),
     "sockets": Case(NODE, functools.partial(reconnect, words=("--page", "/socket", "--web-socket")), ()),
     "escape-upgrade": Case(GUNICORN, functools.partial(escape, words=headers(*UPGRADE)), (5,)),
