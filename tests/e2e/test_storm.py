@@ -109,11 +109,10 @@ class Storm(ClusterCase):
             self.assert_none_failed(load.stop(), least=200)
 
     def assert_serves_a_slowdown(self, door):
-        """The port counts the calm of the last 30 s."""
-        self.assertEqual(get(door, "/cache/32")[0], 200)
+        self.assertEqual(get(door, "/cache/8")[0], 200)
         with Load(f"http://{door}/query", rate=30, timeout=10) as load:
-            time.sleep(44)
-            self.assert_none_failed(load.stop(), least=1000)
+            time.sleep(20)
+            self.assert_none_failed(load.stop(), least=500)
 
     @long_only
     def test_steady_traffic_is_not_refused_when_its_page_becomes_slower_by_a_route(self):

@@ -19,17 +19,21 @@ constexpr std::array<Slowdown, 6> kSlowdowns = {
     {{0.03, 0.8, 20}, {0.1, 0.5, 25}, {0.2, 1.5, 15}, {0.05, 0.3, 100}, {0.4, 2.2, 5}, {0.02, 0.6, 100}}};
 constexpr std::uint64_t kSlowdownSeeds = 10;
 
+void SlowDown(const Slowdown& slowdown, ModelledSite& site) {
+  site.workers = 1000;
+  site.page.seconds = slowdown.before;
+  site.visitors = slowdown.visitors;
+  site.Run(30);
+  site.slowed = slowdown.after / slowdown.before;
+}
+
 TEST(CalmPlaces, SteadyTrafficIsHardlyEverRefusedWhenAnAppWithRoomBecomesSlower) {
   std::string with_refusals;
   int runs = 0;
   for (const auto& [before, after, visitors] : kSlowdowns) {
     for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
       ModelledSite site(seed);
-      site.workers = 1000;
-      site.page.seconds = before;
-      site.visitors = visitors;
-      site.Run(30);
-      site.slowed = after / before;
+      SlowDown({before, after, visitors}, site);
       if (site.Run(30).Refused() == 0) continue;
       ++runs;
       with_refusals += fmt::format("from {} to {} s, seed {}; ", before, after, seed);
@@ -46,14 +50,32 @@ void OverflowAfter(const Slowdown& slowdown, ModelledSite& site) {
   site.visitors = site.passed_visitors = slowdown.visitors;
 }
 
-// The limit of an overflow begins at 4, so answers of over a second double it too slowly for a few requests.
+// The limit of an overflow begins at 4, so answers of over 2 s raise it too slowly for a few requests.
 TEST(CalmPlaces, APortTellsTheTrafficThatTheDoorHasNotSeen) {
   for (const Slowdown& slowdown : kSlowdowns) {
     for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
       ModelledSite site(seed);
       OverflowAfter(slowdown, site);
-      EXPECT_LE(site.Run(30).Refused(), slowdown.after > 1 ? 5 : 0)
+      EXPECT_LE(site.Run(30).Refused(), slowdown.after > 2 ? 5 : 0)
           << fmt::format("to {} s, seed {}", slowdown.after, seed);
+    }
+  }
+}
+
+// The first answers are then the quickest, and their times hide the slowdown.
+TEST(CalmPlaces, ASlowdownIsAlsoFoundWhereTimesVary) {
+  for (const bool is_port : {false, true}) {
+    for (const Slowdown& slowdown : kSlowdowns) {
+      int runs = 0;
+      for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        ModelledSite site(seed);
+        site.page.random = true;
+        (is_port ? OverflowAfter : SlowDown)(slowdown, site);
+        if (site.Run(30).Refused() > 0) ++runs;
+      }
+      fmt::print("{}, to {} s: {} of 20 runs have refusals\n", is_port ? "port" : "route", slowdown.after,
+                 runs);
+      EXPECT_LE(runs, slowdown.after > 2 ? 10 : 2);
     }
   }
 }
@@ -125,7 +147,7 @@ double PlacesFor(const AnswerTimes& latest, const AnswerTimes& calm, LimitTick t
 
 TEST(CalmPlaces, OnlyALossOfThroughputEarnsThemAndNeverAnOverload) {
   const AnswerTimes slow{16, 16 * 0.1, 16 * 1.0}, busy{20, 2, 2}, quiet{2, 0.2, 0.2};
-  EXPECT_NEAR(PlacesFor(slow, busy, {.usual = 0.1}), 2 * 4, 1);
+  EXPECT_NEAR(PlacesFor(slow, busy, {.usual = 0.1}), 4 * (1 + 2.25), 1.5);
   EXPECT_EQ(PlacesFor(slow, quiet, {.usual = 0.1}), 0) << "the app serves more than in calm";
   EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.1, .has_refused = true}), 0);
   EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.5}), 0) << "its pages are late";

@@ -85,6 +85,7 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   }
   AnswerTimes calm = calm_.answers;
   calm.Scale(1 / std::max(kCalmAfter, calm_.seconds));
+  if (tick.has_refused) AdoptSlowdown(now, tick);
   calm_places_.Step(seconds, tick, latest_, calm);
   inside_before_ = tick.inside;
   limit_ = std::clamp(limit_, least_, kLimitMax * std::max<double>(1, tick.replicas));
@@ -147,15 +148,27 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   const double patience = stretch <= kUnhindered && !tick.has_refused ? last_moment : kRoundLeast;
   const bool may_rise = now - raised_at_ < std::max(patience, kGain * usual);
   if (answers.count < 4 || (may_rise && stretch <= kLate)) return;
-  // The stretch of saturated replicas may still be rising, so this point can overstate their throughput.
-  reference_ = {tick.inside, tick.inside / std::max(1.0, latest_.Stretch()), kLate};
-  probe_ = Probe::kNone;
-  rounds_until_probe_ = probe_pause_ = kProbeRoundsFirst;
-  // Requests that share a processor end together, so a short round overstates it too.
-  const double wanted = std::min(Wanted(round_), kGain * slowdown_ * reference_.useful + 1);
+  // Requests that share a processor end together, so a short round overstates their throughput.
+  const double wanted = std::min(Wanted(round_), ReferToPresent(tick));
   // A few answers may be late by chance, and the load of the calm must still be served.
   const double cut = std::clamp(std::max(wanted, Wanted(calm_)), limit_ / kCutMost, limit_);
   BeginRound(now, stretch > kLate ? cut : limit_);
+}
+
+// A refusal ends the places of the calm. The times of before the slowdown would then leave most workers idle.
+void ConcurrencyLimit::AdoptSlowdown(double now, const LimitTick& tick) {
+  const double slowdown = calm_places_.unqueued_took() / (tick.usual + kUnnoticed);
+  if (slowdown <= kGain) return;
+  slowdown_ = std::max(slowdown_, slowdown);
+  BeginRound(now, std::min<double>(limit(), ReferToPresent(tick)));
+}
+
+// The stretch of saturated replicas may still be rising, so this point can overstate their throughput.
+double ConcurrencyLimit::ReferToPresent(const LimitTick& tick) {
+  reference_ = {tick.inside, tick.inside / std::max(1.0, latest_.Stretch()), kLate};
+  probe_ = Probe::kNone;
+  rounds_until_probe_ = probe_pause_ = kProbeRoundsFirst;
+  return kGain * slowdown_ * reference_.useful + 1;
 }
 
 void ConcurrencyLimit::BeginRound(double now, double limit) {

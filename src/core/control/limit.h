@@ -70,6 +70,9 @@ class ConcurrencyLimit {
   void BeginOpening(double now);
   void Open(double now, double seconds, const LimitTick& tick);
   void Steer(double now, const LimitTick& tick);
+  void AdoptSlowdown(double now, const LimitTick& tick);
+  // Makes the latest answers the reference of the next rounds, and returns the limit that they ask for.
+  double ReferToPresent(const LimitTick& tick);
   bool IsStarved(const Point& point) const;
   Probe ChooseProbe(const Point& point, const AnswerTimes& answers, const LimitTick& tick) const;
   // Corrects `slowdown_` by the point of this round and that of the one before.

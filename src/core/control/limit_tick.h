@@ -43,6 +43,7 @@ struct LimitTick {
   bool is_bypassed = false;       // A published port has let requests in before these.
   double calm_share = 0;          // as in KindsTick
   bool has_refused = false;       // within kOverloadEcho
+  double exempt = 0;              // further open requests, which have places of their own
 };
 
 }  // namespace hs

@@ -20,7 +20,8 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
       .shares_processor = tick.SharesProcessor(),
       .is_bypassed = tick.timed > 0 ||
                      std::ranges::any_of(tick.kinds, [](const auto& kind) { return kind.second.timed > 0; }),
-      .calm_share = tick.calm_share};
+      .calm_share = tick.calm_share,
+      .exempt = share.places};
 }
 
 // Returns what the room of the queue follows. Quick requests make no backlog.

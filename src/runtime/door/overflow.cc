@@ -36,7 +36,8 @@ std::string NamesFolderBeside(const DoorConfig& door) {
 
 // In `ports`, gpt0 is the usual time of a first answer, gpc0 counts overflows and refusals, and gpc1 first answers, also
 // those of the door. In `awaited`, gpt0 counts the waiting connections. In `paths`, gpt0 is the time of a first answer.
-// `handed` counts the connections of an overflow, and its gpt0 those of the kCalmSeconds before.
+// `handed` counts the connections of an overflow, and its gpt0 those of the kCalmSeconds before. Traffic that began later
+// counts at the rate of its first answers.
 std::string RenderOverflowSections(const DoorConfig& config) {
   return fmt::format(R"(backend ports
   stick-table type string len 200 size 4k store gpt0,gpc0,gpc0_rate(5s),gpc1,gpc1_rate({}s),conn_rate({}s)
@@ -86,7 +87,9 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.timed) var(txn.path,0),table_gpt0(paths) if overflows
   tcp-request content set-var(txn.timed) var(txn.usual),or(1) if overflows !{{ var(txn.timed) -m int gt 0 }}
   tcp-request content track-sc2 str({0}) table handed if overflows
-  tcp-request content sc-set-gpt0(2) sc1_conn_rate if overflows {{ sc2_get_gpt0 eq 0 }}
+  tcp-request content set-var(txn.calm) sc1_gpc1_rate,mul({10}) if overflows
+  tcp-request content set-var(txn.calm) sc1_conn_rate if overflows {{ sc1_conn_rate,sub(txn.calm) gt 0 }}
+  tcp-request content sc-set-gpt0(2) var(txn.calm) if overflows {{ sc2_get_gpt0 eq 0 }}
   tcp-request content set-var(txn.handed) sc2_conn_rate,mul({7}) if overflows
   tcp-request content set-var(txn.eighths) sc2_get_gpt0,mul(8),div(txn.handed) if overflows
   tcp-request content set-var(txn.eighths) int({8}) if overflows {{ var(txn.eighths) -m int gt {8} }}
@@ -100,7 +103,7 @@ std::string RenderOverflowChoice(const std::string& service) {
 )raw",
                      service, kOverflowPeriodSeconds, kAwaitedWorkMs, kAwaitedLeast,
                      kAnswersMemorySeconds * 1000 / kExplainedTimes, kSlowPageMs, kAssetEndings, kCalmSeconds,
-                     kCalmEighthsMost, PortReport::kEighth);
+                     kCalmEighthsMost, PortReport::kEighth, kCalmSeconds / kAnswersMemorySeconds);
 }
 
 std::string RenderOverflowWay() {
