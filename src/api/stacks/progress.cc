@@ -45,6 +45,24 @@ bool RunGoesOn(const NodeView& view, const DesiredService& service, const Rollou
          run->stamp.wall_ms < revision.wall_ms;  // a restart writes both at once
 }
 
+// A replica's status shows a failed attempt only until the next one begins, as little as 100 ms later. Its event stays.
+RolloutLevel WithFailedAttempts(const NodeView& view, const DesiredService& service, RolloutLevel level,
+                                const Stamp& stamp) {
+  for (const ReplicaRow& row : ReplicasOf(view, service.spec.name)) {
+    const ReplicaStatus& status = *row.status;
+    const bool runs = status.state == ReplicaState::kStarting || status.state == ReplicaState::kRunning;
+    if (!runs || status.restarts == 0 || status.spec != service.hash) continue;
+    for (const Event* event :
+         EventsAbout(view, {ReplicaName(service.spec.name, status.id)}, kEventsLookedAt)) {
+      if (event->reason.code != ReasonCode::kReplicaEnded || event->at_ms < stamp.wall_ms) continue;
+      ++level.failed;
+      level.trouble = event->reason.about;
+      return level;
+    }
+  }
+  return level;
+}
+
 // Of a service whose end another one waits for. One failure is the answer where nothing that it needs has started with it.
 // Otherwise it may only have come too early, and has its further attempts.
 bool HasFailedToEnd(const NodeView& view, const DesiredService& service, const DesiredService& waiting,
@@ -273,8 +291,11 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     undecided = undecided || (!done && AwaitsFallback(view, service, stamp));
     const DesiredService* waiting = done || service.done ? nullptr : WaitsForTheEndOf(view, service);
     if (waiting != nullptr) progress.awaited += (progress.awaited.empty() ? "" : ", ") + service.spec.name;
-    if (waiting != nullptr && end_reason.empty() && HasFailedToEnd(view, service, *waiting, level, stamp))
-      end_reason = FailedEndWords(service, level, *waiting, RolloutLevelOf(view, *waiting, stamp));
+    if (waiting != nullptr && end_reason.empty()) {
+      const RolloutLevel tried = WithFailedAttempts(view, service, level, stamp);
+      if (HasFailedToEnd(view, service, *waiting, tried, stamp))
+        end_reason = FailedEndWords(service, tried, *waiting, RolloutLevelOf(view, *waiting, stamp));
+    }
     if (!done && !waits) {
       // The controller ends a rollout over an older version; without one it has nothing to go back to.
       // A replica that gets another box counts beside the one that ends there.

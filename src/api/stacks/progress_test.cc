@@ -7,6 +7,7 @@
 #include "api/stacks/failed_rollouts.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
+#include "core/model/migration.h"
 
 namespace hs {
 namespace {
@@ -314,6 +315,32 @@ TEST(Progress, AServiceWhoseEndIsAwaitedCountsOnlyWhenItHasSucceeded) {
   migration.replicas = 0;
   EXPECT_TRUE(progress(ReplicaState::kDone, Health::kHealthy, {serving}).done);
   EXPECT_EQ(WhyNotRolledOut(view, "shop"), "");
+}
+
+TEST(Progress, AFailedMigrationIsAlsoSeenDuringItsNextAttempt) {
+  auto view = TestView();
+  DesiredService& migration = view.services[0];
+  DesiredService& web = view.services[1];
+  migration.replicas = web.replicas = 1;
+  migration.spec.restart = kStatedRetries;
+  web.spec.depends_on = {{"api", DependencyCondition::kCompleted}};
+  ReplicaStatus again = TestReplica(migration, 0xa1, ReplicaState::kRunning, Health::kHealthy);
+  again.restarts = 1;
+  SetReport(view, 1, {again});
+  SetReport(view, 2, {TestReplica(web, 0xb1, ReplicaState::kRunning, Health::kHealthy)});
+  for (const bool is_of_this_deploy : {false, true}) {
+    view.events.push_back(
+        std::make_shared<const RecordBody>(Event{kRevision.wall_ms + (is_of_this_deploy ? 1 : -1),
+                                                 TestNode(1),
+                                                 "replica.backoff",
+                                                 ReplicaName("api", again.id),
+                                                 "",
+                                                 {ReasonCode::kReplicaEnded, "exited with code 1"}}));
+    const Progress progress = DeployProgress(view, "shop", kRevision);
+    EXPECT_EQ(progress.failed, is_of_this_deploy);
+    EXPECT_EQ(progress.reason.starts_with("api failed (exited with code 1)"), is_of_this_deploy)
+        << progress.reason;
+  }
 }
 
 TEST(Progress, AServiceThatWaitsForOneThatCrashesDoesNotHideIt) {
