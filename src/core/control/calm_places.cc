@@ -16,14 +16,15 @@ constexpr double kRise = 1.25;
 // More arrivals than so many times those of the calm, plus so many a second, are a storm.
 constexpr double kSteady = 2, kChance = 3;
 constexpr double kPortWeight = 0.3;  // of one look; a port counts few connections in a second
-constexpr double kSpanLeast = 0.2, kWaitInside = 2.25;  // seconds
+constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
+constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
 
 }  // namespace
 
 void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   now_ += seconds;
   if (tick.queued == 0) unqueued_at_ = now_;
-  while (!looks_.empty() && now_ - looks_.front().at > ToSeconds(kQueueDeadline)) looks_.pop_front();
+  while (!looks_.empty() && now_ - looks_.front().at > kSpanMost) looks_.pop_front();
   if (tick.answers.count > 0) looks_.push_back({now_, tick.answers});
 
   const double open = tick.inside + tick.queued + tick.exempt;
@@ -31,7 +32,14 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   arrivals_ = arrivals_ * std::exp(-seconds) + arrived;
   // Doors send few requests to a box that is full, so a storm may show there only at first.
   arrivals_most_ = std::max(arrivals_, tick.queued > 0 ? arrivals_most_ : 0);
+  port_share_ *= std::exp(-seconds / kSpanMost);
+  if (tick.calm_share > 0) port_share_ += kPortWeight * (tick.calm_share - port_share_);
   if (tick.has_refused) return;  // Refused requests are not counted.
+  if (tick.queued == 0) {
+    const double fade = std::exp(-seconds / kCalmMemory);
+    calm_work_ = calm_work_ * fade + tick.answers.Weight(tick.usual);
+    calm_seconds_ = calm_seconds_ * fade + seconds;
+  }
   passed_ *= std::exp(-seconds / kCalmMemory);
   if (tick.calm_share > 0) passed_ += kPortWeight * (tick.calm_share * arrivals_ - passed_);
 }
@@ -45,51 +53,106 @@ AnswerTimes CalmPlaces::AnswerRate(double seconds) const {
   return answers;
 }
 
-void CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes& latest, AnswerTimes calm) {
-  Count(seconds, tick);
-  if (passed_ > calm.count && latest.count > 0) {
-    calm = latest;
-    calm.Scale(passed_ / latest.count);
-  }
-  calm_useful_ = calm.Useful();
+bool CalmPlaces::IsPortSteady() const { return kSteady * port_share_ >= 1; }
 
-  const double stretch = latest.Stretch(), took = latest.count > 0 ? latest.took / latest.count : 0;
-  // Quick requests would hide late pages in the mean.
-  const double work_took = std::max(took, stretch * tick.usual);
-  const bool is_over = latest.count >= kEnoughAnswers && stretch <= kTimely && tick.queued == 0;
-  if (is_over || tick.has_refused || work_took > ToSeconds(kQueueDeadline)) {
-    places_ = 0;
-    return;
-  }
-  // The first answers may have waited inside, as those of any limit do, unless more places have cost no time.
-  const bool has_room = tick.inside >= kGain * first_inside_ && work_took <= kRise * first_took_;
-  const bool is_storm = arrivals_most_ > kSteady * calm.count + kChance;
-  unqueued_took_ = has_room ? first_took_ : is_storm ? 0 : first_took_ / kGain;
-  // A crowd by chance can look like a slowdown, and must not leave its places to the next storm.
-  if (tick.queued == 0) places_ = std::min(places_, kGain * tick.inside + kChance);
-  if (tick.queued == 0 || took == 0 || is_storm) return;
-  const double span = std::max(kSpanLeast, work_took);
-  const double rate =
-      AnswerRate(std::max(span, std::min(now_ - unqueued_at_, ToSeconds(kQueueDeadline)))).count;
-  if (places_ == 0) {
-    // The first answers of a slowdown are its quickest, so their number may show it before their times do.
-    const bool serves_less = (kGain * tick.queued >= tick.inside && rate < kLoss * calm.count) ||
-                             (stretch > kClearStretch && tick.inside < calm.count * took);
-    if (!serves_less) return;
-    first_took_ = work_took;
-    tried_ = first_inside_ = tick.inside;
-    unqueued_took_ = work_took / kGain;
-  }
-  const double needed = calm.count * std::max(took, tick.inside / std::max(1.0, rate));
-  const double answered = AnswerRate(span).Weight(tick.usual) * (first_took_ + kWaitInside);
+bool CalmPlaces::IsStorm() const {
+  return !IsPortSteady() && arrivals_most_ > kSteady * calm_.count + kChance;
+}
+
+// The first answers of a slowdown are its quickest, so their number may show it before their times do.
+bool CalmPlaces::ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const {
+  // A port counts connections, and does not know how many assets followed them.
+  const bool lacks_answers = rate < kLoss * calm_.count || (IsPortSteady() && latest.Stretch() > kTimely);
+  return (kGain * tick.queued >= tick.inside && lacks_answers) ||
+         (latest.Stretch() > kClearStretch && tick.inside < calm_.count * latest.took / latest.count);
+}
+
+// Other boxes may have taken the throughput. Only work is counted, since a client that has left asks for no assets.
+bool CalmPlaces::IsWorthRetrying(const LimitTick& tick) const {
+  const AnswerTimes rate = AnswerRate(kSpanMost);
+  const double work = rate.Weight(tick.usual);
+  if (!tick.is_only_box || now_ < retry_at_ || work == 0) return false;
+  // By Little's law, these answers are those of the present limit.
+  const bool is_settled = rate.took < kTimely * tick.inside && tick.inside < kTimely * rate.took;
+  const double expected =
+      IsPortSteady() ? reached_ : std::min(reached_, calm_work_ / std::max(1.0, calm_seconds_));
+  // Chance explains up to twice the root of a count.
+  return is_settled && rate.Stretch() > kTimely && expected > work + 2 * std::sqrt(work / kSpanMost);
+}
+
+void CalmPlaces::Begin(const LimitTick& tick, double work_took) {
+  is_retry_ = tick.has_refused;
+  first_took_ = is_retry_ ? std::min(work_took, tick.inside / WorkRate(kSpanMost, tick)) : work_took;
+  tried_ = first_inside_ = tick.inside;
+}
+
+void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
+  const double answered = is_retry_ ? WorkRate(std::max(span, first_took_), tick) *
+                                          std::min({kGain * first_took_, first_took_ + kRetryWait, kSpanMost})
+                                    : WorkRate(span, tick) * (first_took_ + kWaitInside);
   const double places = std::min({kGain * needed, answered, kLimitMax * std::max<double>(1, tick.replicas)});
   // The first wave of answers is still coming. Behind a port, it may have waited for the requests that were let pass.
-  const bool is_first_wave = places_ == 0 && !tick.is_bypassed;
+  const bool is_first_wave = places_ == 0 && (is_retry_ || !tick.is_bypassed);
   if (is_first_wave || places > kRise * tried_) {
     proven_at_ = now_ + kRise * span;
     tried_ = std::max(places, tick.inside);
   }
   places_ = std::max(places_, places);
+}
+
+double CalmPlaces::End(const LimitTick& tick, double work_took) {
+  const double work = WorkRate(kSpanMost, tick);
+  // An app that serves the newest request first hides its backlog from the times of its answers.
+  if (is_retry_ && work > 0) work_took = std::max(work_took, tick.inside / work);
+  const bool has_cost_time = work_took > kRise * first_took_;
+  if (has_cost_time) reached_ = work;
+  retry_at_ = now_ + retry_pause_;
+  retry_pause_ = std::min(kGain * retry_pause_, kCalmMemory);
+  places_ = 0;
+
+  const double took = std::min(first_took_, work_took);
+  if (!has_cost_time && work * first_took_ >= kRise * first_inside_) return took;
+  // The first answers may have waited inside, as those of any limit do.
+  return is_retry_ || IsStorm() ? 0 : took / kGain;
+}
+
+double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes& latest,
+                        const AnswerTimes& calm) {
+  Count(seconds, tick);
+  calm_ = calm;
+  if (passed_ > calm.count && latest.count > 0) {
+    calm_ = latest;
+    calm_.Scale(passed_ / latest.count);
+  }
+  reached_ *= 1 + seconds / kCalmMemory;
+  if (!tick.has_refused) {
+    reached_ = kUnbounded;
+    retry_pause_ = kSpanMost;
+    retry_at_ = now_ + retry_pause_;
+  }
+
+  const double stretch = latest.Stretch(), took = latest.count > 0 ? latest.took / latest.count : 0;
+  // Quick requests would hide late pages in the mean.
+  const double work_took = std::max(took, stretch * tick.usual);
+  if (places_ > 0 && tick.refuses && (!is_retry_ || now_ >= proven_at_)) return End(tick, work_took);
+  if (work_took > kSpanMost) {
+    if (places_ > 0) End(tick, work_took);
+  } else if (tick.queued == 0) {
+    // A crowd by chance can look like a slowdown, and must not leave its places to the next storm.
+    const bool is_over = latest.count >= kEnoughAnswers && stretch <= kTimely;
+    places_ = is_over ? 0 : std::min(places_, kGain * tick.inside + kChance);
+  } else if (took > 0 && !IsStorm()) {
+    const double span = std::max(kSpanLeast, work_took);
+    const double rate = AnswerRate(std::clamp(now_ - unqueued_at_, span, kSpanMost)).count;
+    if (places_ == 0) {
+      if (!(tick.has_refused ? IsWorthRetrying(tick) : ServesLess(tick, latest, rate))) return 0;
+      Begin(tick, work_took);
+    }
+    Raise(tick, span,
+          IsPortSteady() ? tick.inside + tick.queued
+                         : calm_.count * std::max(took, tick.inside / std::max(1.0, rate)));
+  }
+  return 0;
 }
 
 }  // namespace hs

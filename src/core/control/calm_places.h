@@ -8,12 +8,16 @@
 // The replicas may have no room for that many. So they get at most what they answer in one such time plus 2.25 s.
 // With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
 //
-// Invariant: there are no such places within kOverloadEcho of a refusal, or while answers take over kQueueDeadline.
+// The places end when requests are refused although they have stopped rising. The refusals may have another cause, such as
+// a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown.
+//
+// Invariant: there are no such places while answers take over kQueueDeadline.
 //
 // Pure.
 #pragma once
 
 #include <deque>
+#include <limits>
 
 #include "core/control/limit_tick.h"
 
@@ -22,40 +26,59 @@ namespace hs {
 class CalmPlaces {
  public:
   // `latest`: about the last 16 answers. `calm`: the answers of one second in calm.
-  void Step(double seconds, const LimitTick& tick, const AnswerTimes& latest, AnswerTimes calm);
+  // When refusals end the places, returns the seconds that work now takes without waiting. Otherwise, or if unknown, 0.
+  double Step(double seconds, const LimitTick& tick, const AnswerTimes& latest, const AnswerTimes& calm);
 
   // 0: the service has not become slower.
   double places() const { return places_; }
-  // The seconds that work takes now without waiting; 0: unknown, or the service has not become slower.
-  double unqueued_took() const { return places_ > 0 ? unqueued_took_ : 0; }
-  // Returns whether the places have risen, and the answers that show the effect are not due yet.
-  bool is_unproven() const { return places_ > 0 && now_ < proven_at_; }
+  // Returns whether the places have risen before any refusal, and the answers that show the effect are not due yet.
+  bool is_unproven() const { return places_ > 0 && !is_retry_ && now_ < proven_at_; }
   // AnswerTimes::Useful a second in calm, also of the traffic that only published ports have seen.
-  double calm_useful() const { return calm_useful_; }
+  double calm_useful() const { return calm_.Useful(); }
 
  private:
   struct Look {
     double at = 0;
     AnswerTimes answers{};
   };
+  static constexpr double kUnbounded = std::numeric_limits<double>::infinity();
 
   void Count(double seconds, const LimitTick& tick);
   // Returns the answers a second in the last `seconds`. Two waves of answers that far apart never both count.
   AnswerTimes AnswerRate(double seconds) const;
+  double WorkRate(double seconds, const LimitTick& tick) const {
+    return AnswerRate(seconds).Weight(tick.usual);
+  }
+  // Returns whether published ports hand over about as many connections as they had in calm.
+  bool IsPortSteady() const;
+  bool IsStorm() const;
+  bool ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const;
+  bool IsWorthRetrying(const LimitTick& tick) const;
+  void Begin(const LimitTick& tick, double work_took);
+  // `span`: the time of an answer. `needed`: the places that the usual traffic fills.
+  void Raise(const LimitTick& tick, double span, double needed);
+  // Returns what Step does.
+  double End(const LimitTick& tick, double work_took);
 
   // Times are seconds.
   double now_ = 0;
   std::deque<Look> looks_;  // those with answers
-  double places_ = 0;
-  double tried_ = 0, proven_at_ = 0;  // the places of the last rise, and when answers show its effect
+  AnswerTimes calm_;
+  double calm_work_ = 0, calm_seconds_ = 0;  // fading sums of AnswerTimes::Weight and of time
   double unqueued_at_ = 0;
-  double first_took_ = 0, first_inside_ = 0;  // when the slowdown was found
-  double unqueued_took_ = 0;
-  double calm_useful_ = 0;
   double open_before_ = 0;
   double arrivals_ = 0;       // in about the last second
   double arrivals_most_ = 0;  // since requests wait
   double passed_ = 0;         // requests a second that published ports let pass in calm
+  double port_share_ = 0;     // a mean of LimitTick::calm_share
+
+  double places_ = 0;
+  double tried_ = 0, proven_at_ = 0;          // the places of the last rise, and when answers show its effect
+  double first_took_ = 0, first_inside_ = 0;  // when the places began
+  bool is_retry_ = false;
+  double retry_at_ = 0, retry_pause_ = 0;
+  double reached_ =
+      kUnbounded;  // answers a second when more places last only cost time; it rises with its age
 };
 
 }  // namespace hs

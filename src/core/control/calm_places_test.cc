@@ -91,6 +91,62 @@ TEST(CalmPlaces, ASlowdownBehindAPortIsServedAgainAfterRefusals) {
   }
 }
 
+// Pages with assets have become slower, and the app has room for twice its visitors.
+TEST(CalmPlaces, RefusalsInASlowdownDoNotSustainThemselves) {
+  const std::pair<const char*, void (*)(ModelledSite&)> upsets[] = {
+      {"the agent restarts",
+       [](ModelledSite& site) {
+         site.Run(15);
+         site.RestartAgents();
+       }},
+      {"the database was locked",
+       [](ModelledSite& site) {
+         site.Stall(6);
+         site.Run(6);
+       }},
+      {"a burst comes",
+       [](ModelledSite& site) {
+         site.Run(15);
+         const double usual = std::exchange(site.visitors, 100);
+         site.Run(5);
+         site.visitors = usual;
+       }},
+      {"three ports overflow in turn", [](ModelledSite& site) {
+         site.visitors = 0;
+         site.Run(300);
+         site.RestartAgents();
+         site.timed_page = site.timed_usual = 0.05;
+         for (const std::uint64_t ports : {1U, 2U, 3U}) {
+           site.ports = ports;
+           site.passed_visitors = site.visitors += 5;
+           site.Run(2);
+         }
+       }}};
+  for (const auto& [what, happen] : upsets) {
+    for (const bool random : {false, true}) {
+      double refused = 0, visits = 0;
+      for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        ModelledSite site(seed);
+        site.workers = 40;
+        site.page = {.kind = "1", .seconds = 0.05, .random = random};
+        site.asset.kind = "2f";
+        site.assets = 3;
+        site.visitors = 15;
+        site.Run(20);
+        site.WriteNote();
+        site.page.seconds = 1.3;
+        happen(site);
+        site.Run(15);
+        const ModelledSite::Seen seen = site.Run(60);
+        refused += seen.Refused();
+        visits += seen.visits;
+      }
+      fmt::print("{}, random {}: {:.1f} % refused\n", what, random, 100 * refused / visits);
+      EXPECT_LT(refused, 0.05 * visits);
+    }
+  }
+}
+
 // The pages that the port has let pass take throughput from those of the door.
 TEST(CalmPlaces, AStormBehindABusyPortIsNoSlowdown) {
   for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {

@@ -65,6 +65,7 @@ class ModelledSite {
   double slowed = 1;                       // Work that begins now takes this many times as long.
   double timed_page = 0, timed_usual = 0;  // what a published port says
   double passed_visitors = 0;              // a second, before that port overflowed
+  std::uint64_t ports = 1;                 // the boxes at which it overflows
   bool each_page_is_new = false;
   double door_share = 1;  // of the visitors, who come through the door of a replica's box
   double visitors = 0;    // a second
@@ -85,7 +86,7 @@ class ModelledSite {
       boxes_[box].places += kLimitOfAdded;
       return;
     }
-    if (box > 0) note_ = kinds().Exchange(Now(), note_).value_or(note_);
+    if (box > 0) WriteNote();
     boxes_.emplace_back().limiter.kinds().Exchange(Now(), note_);
     Look(boxes_.back());
   }
@@ -104,6 +105,14 @@ class ModelledSite {
   void Restart() {
     for (Request& request : backlog_) request.admitted = now;
   }
+  // The new agents know only the note.
+  void RestartAgents() {
+    for (Box& box : boxes_) {
+      box.limiter = {};
+      box.limiter.kinds().Exchange(Now(), note_);
+    }
+  }
+  void WriteNote() { note_ = kinds().Exchange(Now(), note_).value_or(note_); }
   // These pages reach the workers without passing the door, as they do before a port overflows.
   void Bypass(std::size_t pages) {
     backlog_.insert(backlog_.end(), pages, {page});
@@ -169,9 +178,10 @@ class ModelledSite {
 
   // As runtime/door/overflow.cc measures.
   void HandOver() {
-    std::erase_if(handed_at_, [this](double at) { return at < now - 1; });
-    handed_at_.push_back(now);
-    const double eighths = std::floor(8 * passed_visitors / static_cast<double>(handed_at_.size()));
+    std::vector<double>& handed_at = handed_at_[ports > 1 ? random_.Below(ports) : 0];
+    std::erase_if(handed_at, [this](double at) { return at < now - 1; });
+    handed_at.push_back(now);
+    const double eighths = std::floor(8 * passed_visitors / static_cast<double>(ports * handed_at.size()));
     for (Box& box : boxes_) box.tick.calm_share = std::min(1.5, eighths / 8);
   }
 
@@ -281,6 +291,7 @@ class ModelledSite {
     }
     box.tick.cores = cores_;
     box.tick.door = door_;
+    box.tick.is_only_box = boxes_.size() == 1;
     box.tick.timed = timed_usual;
     if (timed_page > 0 && box.tick.kinds.contains(page.kind)) box.tick.kinds[page.kind].timed = timed_page;
     box.tick.inside = box.inside - streams;
@@ -304,7 +315,7 @@ class ModelledSite {
   std::string note_;
   std::deque<Request> backlog_;
   std::deque<Visit> visits_;
-  std::vector<double> handed_at_;
+  std::map<std::uint64_t, std::vector<double>> handed_at_;
   double stalled_until_ = 0, rests_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
   DoorClients counted_, door_;
   int busy_ = 0;

@@ -54,6 +54,8 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   latest_.Add(tick.answers);
 
   if (limit_ == 0 || now - queued_at_ >= kCalmAfter) phase_ = Phase::kCalm;
+  // A new agent finds the requests that an earlier one has let in.
+  if (limit_ == 0 && tick.queued == 0) limit_ = kGain * tick.inside;
   if (phase_ == Phase::kCalm) {
     round_.Fade(std::exp(-seconds / kCalmAfter));
     if (!tick.has_refused) {
@@ -85,8 +87,7 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   }
   AnswerTimes calm = calm_.answers;
   calm.Scale(1 / std::max(kCalmAfter, calm_.seconds));
-  if (tick.has_refused) AdoptSlowdown(now, tick);
-  calm_places_.Step(seconds, tick, latest_, calm);
+  AdoptSlowdown(now, calm_places_.Step(seconds, tick, latest_, calm), tick);
   inside_before_ = tick.inside;
   limit_ = std::clamp(limit_, least_, kLimitMax * std::max<double>(1, tick.replicas));
   return limit();
@@ -156,11 +157,11 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
 }
 
 // A refusal ends the places of the calm. The times of before the slowdown would then leave most workers idle.
-void ConcurrencyLimit::AdoptSlowdown(double now, const LimitTick& tick) {
-  const double slowdown = calm_places_.unqueued_took() / (tick.usual + kUnnoticed);
+void ConcurrencyLimit::AdoptSlowdown(double now, double work_takes, const LimitTick& tick) {
+  const double slowdown = work_takes / (tick.usual + kUnnoticed);
   if (slowdown <= kGain) return;
   slowdown_ = std::max(slowdown_, slowdown);
-  BeginRound(now, std::min<double>(limit(), ReferToPresent(tick)));
+  BeginRound(now, std::min(std::max(limit_, tick.inside), ReferToPresent(tick)));
 }
 
 // The stretch of saturated replicas may still be rising, so this point can overstate their throughput.

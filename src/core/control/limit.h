@@ -70,7 +70,7 @@ class ConcurrencyLimit {
   void BeginOpening(double now);
   void Open(double now, double seconds, const LimitTick& tick);
   void Steer(double now, const LimitTick& tick);
-  void AdoptSlowdown(double now, const LimitTick& tick);
+  void AdoptSlowdown(double now, double work_takes, const LimitTick& tick);
   // Makes the latest answers the reference of the next rounds, and returns the limit that they ask for.
   double ReferToPresent(const LimitTick& tick);
   bool IsStarved(const Point& point) const;

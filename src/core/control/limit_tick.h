@@ -44,6 +44,8 @@ struct LimitTick {
   double calm_share = 0;          // as in KindsTick
   bool has_refused = false;       // within kOverloadEcho
   double exempt = 0;              // further open requests, which have places of their own
+  bool is_only_box = false;       // as in KindsTick
+  bool refuses = false;           // The queue is short now.
 };
 
 }  // namespace hs

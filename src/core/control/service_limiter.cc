@@ -21,7 +21,8 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
       .is_bypassed = tick.timed > 0 ||
                      std::ranges::any_of(tick.kinds, [](const auto& kind) { return kind.second.timed > 0; }),
       .calm_share = tick.calm_share,
-      .exempt = share.places};
+      .exempt = share.places,
+      .is_only_box = tick.is_only_box};
 }
 
 // Returns what the room of the queue follows. Quick requests make no backlog.
@@ -44,6 +45,7 @@ ServiceLimits ServiceLimiter::Step(Time now, const KindsTick& tick,
   ServiceLimits limits{.share = kinds_.Step(now, tick, now < echo_ends_)};
   KindsShare& share = limits.share;
   LimitTick work = WorkOf(tick, share, kinds_.usual());
+  work.refuses = room_.room() < kRoomAtFirst;
   work.has_refused = now < echo_ends_;
   // A replica that drains takes no part of the limit.
   work.replicas = static_cast<std::uint32_t>(

@@ -10,7 +10,9 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "core/control/request_kinds.h"
 #include "core/door/door_errors.h"
+#include "core/door/door_table.h"
 #include "runtime/door/commands.h"
 #include "runtime/door/control.h"
 #include "runtime/door/door_impl.h"
@@ -117,7 +119,14 @@ int HaproxyDoor::worker() const { return impl_->newest_worker; }
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
 void HaproxyDoor::AddMeasuresBy(std::function<void(const std::string&, KindsTick&)> add) {
-  impl_->limited->add_measures = std::move(add);
+  // The limiter calls it only until the door is closed.
+  impl_->limited->add_measures = [&table = impl_->want, add_more = std::move(add)](const std::string& name,
+                                                                                   KindsTick& tick) {
+    const DoorService* service = FindInDoor(table, name);
+    tick.is_only_box = service != nullptr && service->set.empty() &&
+                       std::ranges::none_of(service->servers, &DoorServer::tls);
+    add_more(name, tick);
+  };
 }
 
 void HaproxyDoor::OnSamples(std::function<void(std::vector<ReplicaSample>)> take) {
