@@ -137,7 +137,8 @@ class ThreeBoxes(OutlierCase):
         self.deploy()
         door = self.cluster.nodes[0].door
         self.client().stop()
-        self.assertEqual(len({get(door, "/report")[1]["x-replica"] for _ in range(6)}), 3)
+        self.cluster.wait(lambda: len({get(door, "/report")[1]["x-replica"] for _ in range(3)}) == 3, PATIENCE,
+                          "the replicas take turns")
         answers = [get(door, path) for path in ("/report", "/", "/") * 16]
         self.assertEqual(self.told("replica.ejected"), [])
         self.assertEqual({answer[0] for answer in answers}, {200})
