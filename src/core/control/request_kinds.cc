@@ -16,6 +16,7 @@ constexpr double kStaysAfter = 5;
 constexpr double kStayedGrowth = 8;
 constexpr double kFlowMemory = 2;
 constexpr double kStuckAfter = 0.3;
+constexpr double kTricklePauses = 4;
 constexpr double kOverdueTimes = 10;
 constexpr double kPresumedAfter = 1.5;
 constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with its load, once a second.
@@ -235,7 +236,10 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
   const double wait = std::max(kStuckAfter, pause);
   const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.failed_at});
   const double stuck = kind.learned > 0 ? std::clamp(kind.Stayed(now, wait), 0.0, kPresumedMax) : 0;
-  kind.places = std::min(stuck, kind.places + (silence >= wait ? seconds / pause : 0));
+  // Each further place then lets a request in, which the replicas must work off when the hang ends.
+  const bool trickles = kind.stalled && kind.places + kQuietInside >= stuck;
+  kind.places = std::min(
+      stuck, kind.places + (silence >= wait ? seconds / pause / (trickles ? kTricklePauses : 1) : 0));
   if (lasts) kind.places = std::max(kind.places, std::min(tick.open, UsualPlaces(kind.usual_open)));
   const double deadline = std::max(ToSeconds(kQueueDeadline), wait);
   kind.stalled = stuck > 0 && silence >= deadline && kind.levels.Standing(now, deadline) > 0 &&

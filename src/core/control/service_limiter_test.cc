@@ -292,6 +292,19 @@ TEST(ServiceLimiter, ABusyCalmDoesNotSpoilTheStormOfPagesThatShareAProcessor) {
   }
 }
 
+TEST(ServiceLimiter, ALongLockLeavesOneProcessorLittleToWorkOff) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 1;
+    site.computes = true;
+    site.page.seconds = 0.13;
+    site.visitors = 0.5 * site.Capacity();
+    site.Run(30);
+    site.Stall(30);
+    EXPECT_LT(site.Run(30).inside_max, 3 * site.Capacity()) << "seed " << seed;
+  }
+}
+
 // Returns the room after a look every 100 ms.
 std::uint32_t RoomAfter(Duration length, const QueueTick& tick, QueueRoom& room, Time& now) {
   for (const Time end = now + length; now < end;) room.Step(now += 100ms, tick);
