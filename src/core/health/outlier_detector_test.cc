@@ -77,6 +77,16 @@ TEST(OutlierDetector, AnAnswerIsSlowOnlyBesideThoseOfItsOwnKind) {
   }
 }
 
+TEST(OutlierDetector, PagesThatAreSlowEverywhereDoNotHideASlowReplica) {
+  const ReplicaSample usual = With(With({}, 7, 1, 5ms), 3, 2, 600ms);
+  WatchedReplica replica;
+  replica.Run(70s, usual, usual);  // beyond its warm-up
+  const Time since = replica.now;
+  replica.RunUntilTold(With(With({}, 7, 1, 805ms), 3, 2, 1400ms), usual);
+  EXPECT_EQ(replica.told, "replica.ejected ");
+  EXPECT_LE(replica.now - since, 3s);
+}
+
 // In a storm the queue moves from box to box, and a page may have dozens of assets.
 TEST(OutlierDetector, AQueueAtItsPeersExcusesASlowReplicaForAsLongAsItLasted) {
   ReplicaSample mixed = QuickSample(30, 0), pages = QuickSample(0, 0);

@@ -57,9 +57,11 @@ std::optional<OutlierEvidence> CompareSince(const OutlierCase& of, Symptom sympt
     if (found.slow_class == 0) return std::nullopt;
   }
   found.own = BadOf(of.own, found, from);
-  if (symptom == Symptom::kSlow && found.own.bad > 0)
-    found.own.bad -= std::min(found.own.bad, CountUsualForTheirKind(of, found.slow_class, from));
   if (found.own.bad < 2) return std::nullopt;
+  // The peers' share includes such answers too, so they stay in the comparison.
+  if (symptom == Symptom::kSlow &&
+      found.own.bad < CountUsualForTheirKind(of, found.slow_class, from) + kSlowShareLeast * found.own.all)
+    return std::nullopt;
   found.peers = PeersSince(of, found, peers_from);
   if (!IsClearlyWorse(of, symptom, found.own.share(), found.peers.share())) return std::nullopt;
   if (ChanceOfWorse(found.own, found.peers) > doubt) return std::nullopt;
