@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/control/queue_room.h"
+#include "core/control/request_kinds.h"
 
 namespace hs {
 namespace {
@@ -19,12 +20,17 @@ constexpr double kPortWeight = 0.3;  // of one look; a port counts few connectio
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
 
+// Saturated replicas have at least one busy worker, whose answers the limit stretches at most kLate times.
+bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) {
+  return answers.Stretch() > std::max(kLate, tick.inside) && tick.replicas == 1 && !tick.shares_processor;
+}
+
 }  // namespace
 
 void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   now_ += seconds;
   if (tick.queued == 0) unqueued_at_ = now_;
-  while (!looks_.empty() && now_ - looks_.front().at > kSpanMost) looks_.pop_front();
+  while (!looks_.empty() && now_ - looks_.front().at > kPromptSeconds) looks_.pop_front();
   if (tick.answers.count > 0) looks_.push_back({now_, tick.answers});
 
   const double open = tick.inside + tick.queued + tick.exempt;
@@ -67,15 +73,17 @@ bool CalmPlaces::ServesLess(const LimitTick& tick, const AnswerTimes& latest, do
          (latest.Stretch() > kClearStretch && tick.inside < calm_.count * latest.took / latest.count);
 }
 
-// Other boxes may have taken the throughput. Only work is counted, since a client that has left asks for no assets.
+// Only work is counted, since a client that has left asks for no assets.
 bool CalmPlaces::IsWorthRetrying(const LimitTick& tick) const {
   const AnswerTimes rate = AnswerRate(kSpanMost);
   const double work = rate.Weight(tick.usual);
-  if (!tick.is_only_box || now_ < retry_at_ || work == 0) return false;
+  // Scaling may have put many replicas on several boxes behind one database. A retry would only add to its queue.
+  if ((!tick.is_only_box && tick.replicas > 1) || now_ < retry_at_ || work == 0) return false;
   // By Little's law, these answers are those of the present limit.
   const bool is_settled = rate.took < kTimely * tick.inside && tick.inside < kTimely * rate.took;
-  const double expected =
-      IsPortSteady() ? reached_ : std::min(reached_, calm_work_ / std::max(1.0, calm_seconds_));
+  const double expected = IsPortSteady() || MayHaveIdleWorkers(tick, rate)
+                              ? reached_
+                              : std::min(reached_, calm_work_ / std::max(1.0, calm_seconds_));
   // Chance explains up to twice the root of a count.
   return is_settled && rate.Stretch() > kTimely && expected > work + 2 * std::sqrt(work / kSpanMost);
 }
@@ -135,22 +143,23 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   // Quick requests would hide late pages in the mean.
   const double work_took = std::max(took, stretch * tick.usual);
   if (places_ > 0 && tick.refuses && (!is_retry_ || now_ >= proven_at_)) return End(tick, work_took);
-  if (work_took > kSpanMost) {
+  const bool retries = places_ > 0 ? is_retry_ : tick.has_refused;
+  if (work_took > (retries ? kSpanMost : kPromptSeconds)) {
     if (places_ > 0) End(tick, work_took);
   } else if (tick.queued == 0) {
     // A crowd by chance can look like a slowdown, and must not leave its places to the next storm.
     const bool is_over = latest.count >= kEnoughAnswers && stretch <= kTimely;
     places_ = is_over ? 0 : std::min(places_, kGain * tick.inside + kChance);
-  } else if (took > 0 && !IsStorm()) {
+  } else if (took > 0 && (!IsStorm() || (retries && MayHaveIdleWorkers(tick, latest)))) {
     const double span = std::max(kSpanLeast, work_took);
-    const double rate = AnswerRate(std::clamp(now_ - unqueued_at_, span, kSpanMost)).count;
+    const double rate = AnswerRate(std::max(span, std::min(now_ - unqueued_at_, kSpanMost))).count;
     if (places_ == 0) {
-      if (!(tick.has_refused ? IsWorthRetrying(tick) : ServesLess(tick, latest, rate))) return 0;
+      if (!(retries ? IsWorthRetrying(tick) : ServesLess(tick, latest, rate))) return 0;
       Begin(tick, work_took);
     }
     Raise(tick, span,
-          IsPortSteady() ? tick.inside + tick.queued
-                         : calm_.count * std::max(took, tick.inside / std::max(1.0, rate)));
+          IsPortSteady() || retries ? tick.inside + tick.queued
+                                    : calm_.count * std::max(took, tick.inside / std::max(1.0, rate)));
   }
   return 0;
 }

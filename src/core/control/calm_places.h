@@ -9,9 +9,10 @@
 // With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
 //
 // The places end when requests are refused although they have stopped rising. The refusals may have another cause, such as
-// a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown.
+// a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown,
+// or their answers are too late for even one busy worker.
 //
-// Invariant: there are no such places while answers take over kQueueDeadline.
+// Invariant: there are no such places while answers take over kPromptSeconds, and no retry while they take over kQueueDeadline.
 //
 // Pure.
 #pragma once

@@ -147,6 +147,44 @@ TEST(CalmPlaces, RefusalsInASlowdownDoNotSustainThemselves) {
   }
 }
 
+// The app has room for all. Some visitors are refused or late until the boxes have found that out.
+TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSevere) {
+  struct Phase {
+    double lasts, page, visitors;
+  };
+  struct Row {
+    const char* what;
+    double usual_visitors;
+    std::vector<Phase> phases;
+  };
+  const Row rows[] = {{"the traffic triples", 5, {{75, 1.2, 15}}},
+                      {"the traffic grows five times", 5, {{75, 1.2, 25}}},
+                      {"pages take 3.5 s", 8, {{45, 3.5, 8}}},
+                      {"pages take 4 s at first", 12, {{8, 4, 12}, {37, 1.5, 12}}},
+                      {"a burst comes", 8, {{15, 1.5, 8}, {1, 1.5, 68}, {29, 1.5, 8}}}};
+  for (const Row& row : rows) {
+    for (std::size_t boxes = 1; boxes <= 3; ++boxes) {
+      double whole = 0, visits = 0;
+      for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+        ModelledSite site(seed);
+        for (std::size_t box = 1; box < boxes; ++box) site.AddReplica(box);
+        SlowDown({0.05, 0.05, row.usual_visitors}, site);
+        for (const auto& [lasts, page, visitors] : row.phases) {
+          site.page.seconds = page;
+          site.visitors = visitors;
+          const ModelledSite::Seen seen = site.Run(lasts);
+          whole += seen.whole;
+          visits += seen.visits;
+        }
+        site.visitors = 0;
+        whole += site.Run(site.patience).whole;
+      }
+      fmt::print("{}, {} boxes: {:.0f} % served\n", row.what, boxes, 100 * whole / visits);
+      EXPECT_GT(whole, 0.8 * visits) << row.what << ", " << boxes << " boxes";
+    }
+  }
+}
+
 // The pages that the port has let pass take throughput from those of the door.
 TEST(CalmPlaces, AStormBehindABusyPortIsNoSlowdown) {
   for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
@@ -207,7 +245,7 @@ TEST(CalmPlaces, OnlyALossOfThroughputEarnsThemAndNeverAnOverload) {
   EXPECT_EQ(PlacesFor(slow, quiet, {.usual = 0.1}), 0) << "the app serves more than in calm";
   EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.1, .has_refused = true}), 0);
   EXPECT_EQ(PlacesFor(slow, busy, {.usual = 0.5}), 0) << "its pages are late";
-  EXPECT_EQ(PlacesFor({16, 16 * 0.1, 16 * 3.5}, busy, {}), 0);
+  EXPECT_EQ(PlacesFor({16, 16 * 0.1, 16 * 4.7}, busy, {}), 0) << "its pages count as lasting";
 }
 
 }  // namespace

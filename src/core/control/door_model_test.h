@@ -165,6 +165,7 @@ class ModelledSite {
     std::map<std::string, double> bodies;
     double replicas = 1, places = 0, inside = 0, streams = 0;
     std::size_t recent = 0;
+    std::uint64_t chosen_at = 0;
 
     double Load() const { return (inside + static_cast<double>(queue.size())) / replicas; }
   };
@@ -185,9 +186,17 @@ class ModelledSite {
     for (Box& box : boxes_) box.tick.calm_share = std::min(1.5, eighths / 8);
   }
 
+  // Boxes with equally few open requests take turns, as HAProxy's servers do.
+  Box& ChooseBox() {
+    Box& box = *std::ranges::min_element(boxes_, {},
+                                         [](const Box& one) { return std::pair(one.Load(), one.chosen_at); });
+    box.chosen_at = ++choices_;
+    return box;
+  }
+
   // As runtime/door/admission.cc decides.
   void Ask(Request request, bool is_begun = false) {
-    Box& box = *(request.box = &*std::ranges::min_element(boxes_, {}, &Box::Load));
+    Box& box = *(request.box = &ChooseBox());
     ++counted_.arrivals;
     const auto& [of_replicas, room, share] = box.limits;
     const auto known = share.orders.find(request.path.kind);
@@ -319,7 +328,7 @@ class ModelledSite {
   double stalled_until_ = 0, rests_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
   DoorClients counted_, door_;
   int busy_ = 0;
-  std::uint64_t numbered_ = 0;
+  std::uint64_t numbered_ = 0, choices_ = 0;
 };
 
 }  // namespace hs

@@ -15,8 +15,8 @@ constexpr double kCalmAfter = 1;
 // box, since they may all wait for one database.
 constexpr double kCalmWork = 0.5, kCalmLeast = 8, kCalmReplicas = 3;
 constexpr double kProvenMemory = 86400;
-constexpr double kUnhindered = 1.25, kLate = 3;  // stretches
-constexpr double kGrowth = 4;                    // of the limit while it opens, in one answer's time
+constexpr double kUnhindered = 1.25;  // a stretch
+constexpr double kGrowth = 4;         // of the limit while it opens, in one answer's time
 constexpr double kCutMost = 4;
 constexpr double kLatestAnswers = 16, kRoundAnswers = 32;
 constexpr double kRoundLeast = 0.25, kRoundMost = 4;

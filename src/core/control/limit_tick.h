@@ -10,6 +10,8 @@ namespace hs {
 inline constexpr std::uint32_t kLimitMax = 4096;  // of a replica
 inline constexpr double kGain = 2;                // the limit, over the requests that keep the replicas busy
 inline constexpr double kTimely = 1.5;            // Up to this stretch, answers show no saturation.
+// Above this stretch, far too many requests are inside, or the work has become slower.
+inline constexpr double kLate = 3;
 inline constexpr double kCalmMemory = 60, kUnnoticed = 0.005;  // seconds
 
 // Sums over some answers. Times are in seconds.
