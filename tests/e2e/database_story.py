@@ -8,7 +8,7 @@ import time
 import unittest
 
 import needs
-from cluster import Cluster, CommandFailed
+from cluster import Cluster, CommandFailed, Timeout
 from registry import Registry
 from released import V0_4, V0_5, Release
 from support import PATIENCE, PATIENT, long_only, run
@@ -94,7 +94,11 @@ class Server:
         def told() -> bool:
             events = self.cluster.cli("events", "-n", "1000", parse=True)
             return any(event["kind"] == "volume.back" and "backups/shop_data/" in event["cause"] for event in events)
-        self.cluster.wait(told, SLOW, "the volume is restored", every=1)
+        try:
+            self.cluster.wait(told, SLOW, "the volume is restored", every=1)
+        except Timeout as late:
+            status = run(self.cluster, "status", "--data", self.cluster.any_node().data).stdout
+            self.fail(f"{late}\n{status}\n{sorted(path.name for path in self.folder.glob('backups/shop_data/*'))}")
         self.assertEqual(self.cluster.wait(lambda: self.ask(self.READ), SLOW, "the server answers", every=1), rows)
 
     def prepare(self, schedule: str = "every: 10s") -> None:
@@ -183,6 +187,7 @@ class Story(Server):
         rows = self.fill()
         self.next_backup()
         self.cluster.close()
+        of_first_cluster = list(self.folder.glob("backups/shop_data/*"))
         self.start(1, f"{self.NET}.22")
         self.wait_restored(rows)
 
@@ -191,6 +196,8 @@ class Story(Server):
         self.assertNotEqual(changed, rows)
         self.next_backup()
         self.cluster.close()
+        for path in of_first_cluster:  # A new cluster that finds the backups of two others asks which to restore.
+            path.unlink(missing_ok=True)
         self.start(1, f"{self.NET}.23", released)
         self.wait_restored(changed)
 
