@@ -155,13 +155,14 @@ TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSever
   struct Row {
     const char* what;
     double usual_visitors;
+    double served_least;  // of the visitors
     std::vector<Phase> phases;
   };
-  const Row rows[] = {{"the traffic triples", 5, {{75, 1.2, 15}}},
-                      {"the traffic grows five times", 5, {{75, 1.2, 25}}},
-                      {"pages take 3.5 s", 8, {{45, 3.5, 8}}},
-                      {"pages take 4 s at first", 12, {{8, 4, 12}, {37, 1.5, 12}}},
-                      {"a burst comes", 8, {{15, 1.5, 8}, {1, 1.5, 68}, {29, 1.5, 8}}}};
+  const Row rows[] = {{"the traffic triples", 5, 0.87, {{75, 1.2, 15}}},
+                      {"the traffic grows five times", 5, 0.82, {{75, 1.2, 25}}},
+                      {"pages take 3.5 s", 8, 0.97, {{45, 3.5, 8}}},
+                      {"pages take 4 s at first", 12, 0.9, {{8, 4, 12}, {37, 1.5, 12}}},
+                      {"a burst comes", 8, 0.82, {{15, 1.5, 8}, {1, 1.5, 68}, {29, 1.5, 8}}}};
   for (const Row& row : rows) {
     for (std::size_t boxes = 1; boxes <= 3; ++boxes) {
       double whole = 0, visits = 0;
@@ -180,7 +181,7 @@ TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSever
         whole += site.Run(site.patience).whole;
       }
       fmt::print("{}, {} boxes: {:.0f} % served\n", row.what, boxes, 100 * whole / visits);
-      EXPECT_GT(whole, 0.8 * visits) << row.what << ", " << boxes << " boxes";
+      EXPECT_GT(whole, row.served_least * visits) << row.what << ", " << boxes << " boxes";
     }
   }
 }
