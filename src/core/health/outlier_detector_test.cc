@@ -79,12 +79,14 @@ TEST(OutlierDetector, AnAnswerIsSlowOnlyBesideThoseOfItsOwnKind) {
 
 TEST(OutlierDetector, PagesThatAreSlowEverywhereDoNotHideASlowReplica) {
   const ReplicaSample usual = With(With({}, 7, 1, 5ms), 3, 2, 600ms);
-  WatchedReplica replica;
-  replica.Run(70s, usual, usual);  // beyond its warm-up
-  const Time since = replica.now;
-  replica.RunUntilTold(With(With({}, 7, 1, 805ms), 3, 2, 1400ms), usual);
-  EXPECT_EQ(replica.told, "replica.ejected ");
-  EXPECT_LE(replica.now - since, 3s);
+  for (const Duration age : {10s, 70s}) {
+    WatchedReplica replica;
+    replica.Run(age, usual, usual);
+    const Time since = replica.now;
+    replica.RunUntilTold(With(With({}, 7, 1, 805ms), 3, 2, 1400ms), usual);
+    EXPECT_EQ(replica.told, "replica.ejected ");
+    EXPECT_LE(replica.now - since, 3s) << "at an age of " << ToSeconds(age) << " s";
+  }
 }
 
 // In a storm the queue moves from box to box, and a page may have dozens of assets.

@@ -90,7 +90,7 @@ bool MayOnlyHoldPolls(const OutlierCase& of, Time from) {
 // A cold cache is slow from the replica's start. Requests fill it, so few requests take longer than the warmup.
 bool MayBeCold(const OutlierCase& of, const OutlierEvidence& found, Time from) {
   const Proportion before = SlowOf(of.own.Sum(of.restarted_at, from), found.slow_class);
-  if (before.all >= kWarmAnswers && before.share() <= 0.2) return false;
+  if (before.all >= kWarmAnswers && before.share() <= found.peers.share() + 0.2) return false;
   if (ServingAge(of) < WarmupOf(of.policy)) return true;
   if (of.policy.warmup != 0s || ServingAge(of) >= kAnswersKept || CountTimed(of.own.Sum(from)) == 0)
     return false;
