@@ -86,7 +86,8 @@ def draw_machine(draw: random.Random, home: pathlib.Path, uid: int) -> Machine:
 class Pair:
     def __init__(self, seed: int, directory: pathlib.Path, image: str, replicas: int) -> None:
         self.draw = draw = random.Random(seed)
-        self.stack = f"pair{seed}"
+        # A volume outlives its stack, and only the pairs with replicas write to theirs.
+        self.stack = f"running{seed}" if replicas else f"pair{seed}"
         self.builds = draw.random() < 0.08
         uids = (0, 0) if self.builds else draw.sample((0, 0, 501, 1000, 1001), 2)
         self.first, self.second = (draw_machine(draw, directory / name, uid) for name, uid in zip("ab", uids))
