@@ -20,9 +20,9 @@ constexpr double kPortWeight = 0.3;  // of one look; a port counts few connectio
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
 
-// Saturated replicas have at least one busy worker, whose answers the limit stretches at most kLate times.
+// Many replicas behind one database have few busy workers each, and so do replicas that wait for their processor.
 bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) {
-  return answers.Stretch() > std::max(kLate, tick.inside) && tick.replicas == 1 && !tick.shares_processor;
+  return tick.replicas == 1 && !tick.shares_processor && tick.IsBeyondWaiting(answers.Stretch(), tick.inside);
 }
 
 }  // namespace
@@ -48,6 +48,20 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   }
   passed_ *= std::exp(-seconds / kCalmMemory);
   if (tick.calm_share > 0) passed_ += kPortWeight * (tick.calm_share * arrivals_ - passed_);
+}
+
+// The first answers of a slowdown have had few requests to wait for. Those of uncounted boxes are few only while nothing
+// waits here, and those that a port has let pass are not known.
+void CalmPlaces::WatchWork(const LimitTick& tick, const AnswerTimes& latest) {
+  const double work = tick.answers.Weight(tick.usual);
+  if (work <= 0.5) return;
+  const bool sees_all = (tick.boxes < kBoxesCounted || tick.queued == 0) && !tick.is_bypassed &&
+                        !tick.has_refused && !tick.shares_processor;
+  if (sees_all && tick.IsBeyondWaiting(tick.answers.Stretch(), tick.inside + work)) {
+    is_slower_ = true;
+  } else if (latest.Stretch() <= kTimely) {
+    is_slower_ = false;
+  }
 }
 
 AnswerTimes CalmPlaces::AnswerRate(double seconds) const {
@@ -78,7 +92,7 @@ bool CalmPlaces::IsWorthRetrying(const LimitTick& tick) const {
   const AnswerTimes rate = AnswerRate(kSpanMost);
   const double work = rate.Weight(tick.usual);
   // Scaling may have put many replicas on several boxes behind one database. A retry would only add to its queue.
-  if ((!tick.is_only_box && tick.replicas > 1) || now_ < retry_at_ || work == 0) return false;
+  if ((tick.boxes > 1 && tick.replicas > 1) || now_ < retry_at_ || work == 0) return false;
   // By Little's law, these answers are those of the present limit.
   const bool is_settled = rate.took < kTimely * tick.inside && tick.inside < kTimely * rate.took;
   const double expected = IsPortSteady() || MayHaveIdleWorkers(tick, rate)
@@ -127,6 +141,7 @@ double CalmPlaces::End(const LimitTick& tick, double work_took) {
 double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes& latest,
                         const AnswerTimes& calm) {
   Count(seconds, tick);
+  WatchWork(tick, latest);
   calm_ = calm;
   if (passed_ > calm.count && latest.count > 0) {
     calm_ = latest;
@@ -143,6 +158,7 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   // Quick requests would hide late pages in the mean.
   const double work_took = std::max(took, stretch * tick.usual);
   if (places_ > 0 && tick.refuses && (!is_retry_ || now_ >= proven_at_)) return End(tick, work_took);
+  const bool is_slower = is_slower_ && stretch > kLate;
   const bool retries = places_ > 0 ? is_retry_ : tick.has_refused;
   if (work_took > (retries ? kSpanMost : kPromptSeconds)) {
     if (places_ > 0) End(tick, work_took);
@@ -150,16 +166,17 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
     // A crowd by chance can look like a slowdown, and must not leave its places to the next storm.
     const bool is_over = latest.count >= kEnoughAnswers && stretch <= kTimely;
     places_ = is_over ? 0 : std::min(places_, kGain * tick.inside + kChance);
-  } else if (took > 0 && (!IsStorm() || (retries && MayHaveIdleWorkers(tick, latest)))) {
+  } else if (took > 0 && (is_slower || !IsStorm() || (retries && MayHaveIdleWorkers(tick, latest)))) {
     const double span = std::max(kSpanLeast, work_took);
     const double rate = AnswerRate(std::max(span, std::min(now_ - unqueued_at_, kSpanMost))).count;
     if (places_ == 0) {
-      if (!(retries ? IsWorthRetrying(tick) : ServesLess(tick, latest, rate))) return 0;
+      if (!(retries ? IsWorthRetrying(tick) : is_slower || ServesLess(tick, latest, rate))) return 0;
       Begin(tick, work_took);
     }
     Raise(tick, span,
-          IsPortSteady() || retries ? tick.inside + tick.queued
-                                    : calm_.count * std::max(took, tick.inside / std::max(1.0, rate)));
+          IsPortSteady() || retries || is_slower
+              ? tick.inside + tick.queued
+              : calm_.count * std::max(took, tick.inside / std::max(1.0, rate)));
   }
   return 0;
 }

@@ -5,6 +5,8 @@
 //
 //   places = requests a second in calm x the time that an answer takes now
 //
+// An answer that is too late for even one busy worker also proves slower work. Then all that wait need places, in a storm too.
+//
 // The replicas may have no room for that many. So they get at most what they answer in one such time plus 2.25 s.
 // With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
 //
@@ -45,6 +47,7 @@ class CalmPlaces {
   static constexpr double kUnbounded = std::numeric_limits<double>::infinity();
 
   void Count(double seconds, const LimitTick& tick);
+  void WatchWork(const LimitTick& tick, const AnswerTimes& latest);
   // Returns the answers a second in the last `seconds`. Two waves of answers that far apart never both count.
   AnswerTimes AnswerRate(double seconds) const;
   double WorkRate(double seconds, const LimitTick& tick) const {
@@ -73,6 +76,7 @@ class CalmPlaces {
   double passed_ = 0;         // requests a second that published ports let pass in calm
   double port_share_ = 0;     // a mean of LimitTick::calm_share
 
+  bool is_slower_ = false;  // Since the answers were last timely, one has been too late for any waiting.
   double places_ = 0;
   double tried_ = 0, proven_at_ = 0;          // the places of the last rise, and when answers show its effect
   double first_took_ = 0, first_inside_ = 0;  // when the places began

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <tuple>
 
 #include "core/control/door_model_test.h"
 
@@ -158,11 +159,11 @@ TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSever
     double served_least;  // of the visitors
     std::vector<Phase> phases;
   };
-  const Row rows[] = {{"the traffic triples", 5, 0.87, {{75, 1.2, 15}}},
-                      {"the traffic grows five times", 5, 0.82, {{75, 1.2, 25}}},
+  const Row rows[] = {{"the traffic triples", 5, 0.99, {{75, 1.2, 15}}},
+                      {"the traffic grows five times", 5, 0.9, {{75, 1.2, 25}}},
                       {"pages take 3.5 s", 8, 0.97, {{45, 3.5, 8}}},
                       {"pages take 4 s at first", 12, 0.9, {{8, 4, 12}, {37, 1.5, 12}}},
-                      {"a burst comes", 8, 0.82, {{15, 1.5, 8}, {1, 1.5, 68}, {29, 1.5, 8}}}};
+                      {"a burst comes", 8, 0.9, {{15, 1.5, 8}, {1, 1.5, 68}, {29, 1.5, 8}}}};
   for (const Row& row : rows) {
     for (std::size_t boxes = 1; boxes <= 3; ++boxes) {
       double whole = 0, visits = 0;
@@ -183,6 +184,30 @@ TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSever
       fmt::print("{}, {} boxes: {:.0f} % served\n", row.what, boxes, 100 * whole / visits);
       EXPECT_GT(whole, row.served_least * visits) << row.what << ", " << boxes << " boxes";
     }
+  }
+}
+
+// Each box has less than one busy worker, as it would have in a slowdown.
+TEST(CalmPlaces, AStormOnBoxesThatShareAFewWorkersIsNoSlowdown) {
+  for (const auto& [workers, seconds, served_least] :
+       {std::tuple{1, 0.2, 0.85}, {2, 0.45, 0.6}, {2, 0.6, 0.5}}) {
+    double served = 0;
+    for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+      ModelledSite site(seed);
+      site.AddReplica(1);
+      site.AddReplica(2);
+      site.workers = workers;
+      site.page.seconds = seconds;
+      site.asset.kind = "2f";
+      site.assets = 3;
+      site.visitors = 0.3 * site.Capacity();
+      site.Run(25);
+      site.visitors = 5 * site.Capacity();
+      site.Run(5);
+      served += site.Run(40).whole / (40 * site.Capacity() * kSlowdownSeeds);
+    }
+    fmt::print("{} workers of {} s: {:.0f} % served\n", workers, seconds, 100 * served);
+    EXPECT_GT(served, served_least) << workers << " workers of " << seconds << " s";
   }
 }
 

@@ -300,7 +300,7 @@ class ModelledSite {
     }
     box.tick.cores = cores_;
     box.tick.door = door_;
-    box.tick.is_only_box = boxes_.size() == 1;
+    box.tick.boxes = std::min(kBoxesCounted, static_cast<double>(boxes_.size()));
     box.tick.timed = timed_usual;
     if (timed_page > 0 && box.tick.kinds.contains(page.kind)) box.tick.kinds[page.kind].timed = timed_page;
     box.tick.inside = box.inside - streams;

@@ -193,7 +193,7 @@ void ConcurrencyLimit::Steer(double now, const LimitTick& tick) {
   const bool enough = answers.Weight(tick.usual) >= std::max(kRoundAnswers, 2 * point.inside) &&
                       round_.seconds >= kRoundLeast;
   const bool is_starved =
-      IsStarved(point) && answers.count >= kLatestAnswers / 2 && round_.seconds >= kRoundLeast;
+      IsStarved(point, tick) && answers.count >= kLatestAnswers / 2 && round_.seconds >= kRoundLeast;
   if (!enough && !is_starved && round_.seconds < kRoundMost) return;
 
   const Probe probed = std::exchange(probe_, Probe::kNone);
@@ -221,9 +221,9 @@ double ConcurrencyLimit::SlowdownMost(const Point& point, double stretch, const 
                    stretch * kTimely / kGain * calm_places_.calm_useful() / point.useful});
 }
 
-// Saturated replicas have at least one busy worker. Fewer suggest that the normal times are too short.
-bool ConcurrencyLimit::IsStarved(const Point& point) const {
-  return slowdown_ * point.useful < 0.5 && round_.answers.Stretch() > kLate * slowdown_;
+// Returns whether the normal times are clearly too short.
+bool ConcurrencyLimit::IsStarved(const Point& point, const LimitTick& tick) const {
+  return tick.IsBeyondWaiting(round_.answers.Stretch() / slowdown_, kGain * point.inside);
 }
 
 // A stretch of 2 may be the work of this limit, or a slowdown. Only another limit tells which.
@@ -236,7 +236,7 @@ ConcurrencyLimit::Probe ConcurrencyLimit::ChooseProbe(const Point& point, const 
       Wanted(round_) < 0.8 * point.inside ||
       (rounds_until_probe_ <= -kRoundsUnprobedMax && answers.Stretch() > kGain * slowdown_);
   // Many replicas behind one database are starved too, since each gets a request.
-  const bool is_starved = IsStarved(point) && point.inside <= kGain * least_;
+  const bool is_starved = IsStarved(point, tick) && point.inside <= kGain * least_;
   return (is_starved && tick.replicas == 1) || ((is_starved || is_doubtful) && !is_slow) ? Probe::kUp
                                                                                          : Probe::kNone;
 }

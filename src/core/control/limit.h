@@ -73,7 +73,7 @@ class ConcurrencyLimit {
   void AdoptSlowdown(double now, double work_takes, const LimitTick& tick);
   // Makes the latest answers the reference of the next rounds, and returns the limit that they ask for.
   double ReferToPresent(const LimitTick& tick);
-  bool IsStarved(const Point& point) const;
+  bool IsStarved(const Point& point, const LimitTick& tick) const;
   Probe ChooseProbe(const Point& point, const AnswerTimes& answers, const LimitTick& tick) const;
   // Corrects `slowdown_` by the point of this round and that of the one before.
   void Compare(const Point& point, double stretch);

@@ -1,6 +1,7 @@
 // The measurements that the concurrency limit and its parts read, and the numbers that they share. limit.h explains the terms.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/time.h"
@@ -12,6 +13,8 @@ inline constexpr double kGain = 2;                // the limit, over the request
 inline constexpr double kTimely = 1.5;            // Up to this stretch, answers show no saturation.
 // Above this stretch, far too many requests are inside, or the work has become slower.
 inline constexpr double kLate = 3;
+// So many boxes may share a single worker, such as that of a small database. More boxes are taken to have more workers.
+inline constexpr double kBoxesCounted = 3;
 inline constexpr double kCalmMemory = 60, kUnnoticed = 0.005;  // seconds
 
 // Sums over some answers. Times are in seconds.
@@ -46,8 +49,14 @@ struct LimitTick {
   double calm_share = 0;          // as in KindsTick
   bool has_refused = false;       // within kOverloadEcho
   double exempt = 0;              // further open requests, which have places of their own
-  bool is_only_box = false;       // as in KindsTick
+  double boxes = kBoxesCounted;   // that may have a replica of the service, up to kBoxesCounted
   bool refuses = false;           // The queue is short now.
+
+  // Returns whether answers are too late for waiting to explain it, with so many requests inside. Saturated replicas have at
+  // least one busy worker, which those of several boxes may share.
+  bool IsBeyondWaiting(double stretch, double requests) const {
+    return stretch > std::max(kLate, boxes * requests);
+  }
 };
 
 }  // namespace hs

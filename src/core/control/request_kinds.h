@@ -60,7 +60,7 @@ struct KindsTick {
   double calm_share = 0;
   double cores = 0;  // that the replicas have used in the last second
   DoorClients door{};
-  bool is_only_box = false;  // No other box has a replica of the service.
+  double boxes = kBoxesCounted;  // as in LimitTick
 
   bool Computes() const { return cores >= 0.05; }
   // Returns whether requests may be waiting for each other's processor.

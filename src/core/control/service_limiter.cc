@@ -22,7 +22,7 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
                      std::ranges::any_of(tick.kinds, [](const auto& kind) { return kind.second.timed > 0; }),
       .calm_share = tick.calm_share,
       .exempt = share.places,
-      .is_only_box = tick.is_only_box};
+      .boxes = tick.boxes};
 }
 
 // Returns what the room of the queue follows. Quick requests make no backlog.

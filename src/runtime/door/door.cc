@@ -123,8 +123,10 @@ void HaproxyDoor::AddMeasuresBy(std::function<void(const std::string&, KindsTick
   impl_->limited->add_measures = [&table = impl_->want, add_more = std::move(add)](const std::string& name,
                                                                                    KindsTick& tick) {
     const DoorService* service = FindInDoor(table, name);
-    tick.is_only_box = service != nullptr && service->set.empty() &&
-                       std::ranges::none_of(service->servers, &DoorServer::tls);
+    if (service != nullptr && service->set.empty()) {
+      const auto elsewhere = static_cast<double>(std::ranges::count_if(service->servers, &DoorServer::tls));
+      tick.boxes = std::min(kBoxesCounted, 1 + elsewhere);
+    }
     add_more(name, tick);
   };
 }
