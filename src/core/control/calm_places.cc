@@ -22,7 +22,7 @@ constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count
 
 // Many replicas behind one database have few busy workers each, and so do replicas that wait for their processor.
 bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) {
-  return tick.replicas == 1 && !tick.shares_processor && tick.IsBeyondWaiting(answers.Stretch(), tick.inside);
+  return tick.replicas == 1 && !tick.shares_processor && IsBeyondWaiting(answers.Stretch(), tick.inside);
 }
 
 }  // namespace
@@ -50,14 +50,15 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   if (tick.calm_share > 0) passed_ += kPortWeight * (tick.calm_share * arrivals_ - passed_);
 }
 
-// The first answers of a slowdown have had few requests to wait for. Those of uncounted boxes are few only while nothing
-// waits here, and those that a port has let pass are not known.
+// The first answers of a slowdown have had few requests to wait for. Once requests queue, those of other boxes count too.
+// The door does not know those of uncounted boxes, nor those that a port has let pass.
 void CalmPlaces::WatchWork(const LimitTick& tick, const AnswerTimes& latest) {
   const double work = tick.answers.Weight(tick.usual);
   if (work <= 0.5) return;
-  const bool sees_all = (tick.boxes < kBoxesCounted || tick.queued == 0) && !tick.is_bypassed &&
-                        !tick.has_refused && !tick.shares_processor;
-  if (sees_all && tick.IsBeyondWaiting(tick.answers.Stretch(), tick.inside + work)) {
+  const double boxes = tick.queued > 0 ? tick.boxes : 1;
+  const bool is_telling =
+      boxes < kBoxesCounted && !tick.is_bypassed && !tick.has_refused && !tick.shares_processor;
+  if (is_telling && IsBeyondWaiting(tick.answers.Stretch(), boxes * (tick.inside + work))) {
     is_slower_ = true;
   } else if (latest.Stretch() <= kTimely) {
     is_slower_ = false;
@@ -158,7 +159,9 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   // Quick requests would hide late pages in the mean.
   const double work_took = std::max(took, stretch * tick.usual);
   if (places_ > 0 && tick.refuses && (!is_retry_ || now_ >= proven_at_)) return End(tick, work_took);
-  const bool is_slower = is_slower_ && stretch > kLate;
+  // Replicas that serve less than in calm may have few workers, so they get places only for the usual traffic.
+  const bool is_slower =
+      is_slower_ && stretch > kLate && AnswerRate(std::max(kSpanLeast, work_took)).count >= calm_.count;
   const bool retries = places_ > 0 ? is_retry_ : tick.has_refused;
   if (work_took > (retries ? kSpanMost : kPromptSeconds)) {
     if (places_ > 0) End(tick, work_took);

@@ -5,7 +5,7 @@
 //
 //   places = requests a second in calm x the time that an answer takes now
 //
-// An answer that is too late for even one busy worker also proves slower work. Then all that wait need places, in a storm too.
+// A first answer that is too late for even one busy worker also shows slower work. Then all that wait need places, in a storm too.
 //
 // The replicas may have no room for that many. So they get at most what they answer in one such time plus 2.25 s.
 // With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.

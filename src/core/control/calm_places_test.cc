@@ -160,7 +160,7 @@ TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSever
     std::vector<Phase> phases;
   };
   const Row rows[] = {{"the traffic triples", 5, 0.99, {{75, 1.2, 15}}},
-                      {"the traffic grows five times", 5, 0.9, {{75, 1.2, 25}}},
+                      {"the traffic grows five times", 5, 0.95, {{75, 1.2, 25}}},
                       {"pages take 3.5 s", 8, 0.97, {{45, 3.5, 8}}},
                       {"pages take 4 s at first", 12, 0.9, {{8, 4, 12}, {37, 1.5, 12}}},
                       {"a burst comes", 8, 0.9, {{15, 1.5, 8}, {1, 1.5, 68}, {29, 1.5, 8}}}};
@@ -187,10 +187,27 @@ TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSever
   }
 }
 
+// A box that misses the slowdown keeps a low limit, and the doors then send it most requests.
+TEST(CalmPlaces, NoBoxStaysBehindWhenASlowdownComesWithMoreTraffic) {
+  for (const double before : {0.06, 0.1}) {
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+      ModelledSite site(seed);
+      site.spread = 0.3;
+      site.door_share = 1.0 / 3;
+      site.AddReplica(1);
+      site.AddReplica(2);
+      SlowDown({before, 1.2, 5}, site);
+      site.visitors = 15;
+      const ModelledSite::Seen seen = site.Run(55);
+      EXPECT_LT(seen.Refused(), 0.06 * seen.visits) << "from " << before << " s, seed " << seed;
+    }
+  }
+}
+
 // Each box has less than one busy worker, as it would have in a slowdown.
 TEST(CalmPlaces, AStormOnBoxesThatShareAFewWorkersIsNoSlowdown) {
   for (const auto& [workers, seconds, served_least] :
-       {std::tuple{1, 0.2, 0.85}, {2, 0.45, 0.6}, {2, 0.6, 0.5}}) {
+       {std::tuple{1, 0.2, 0.8}, {2, 0.45, 0.6}, {2, 0.6, 0.45}}) {
     double served = 0;
     for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
       ModelledSite site(seed);

@@ -62,6 +62,7 @@ class ModelledSite {
   bool is_unfair = false;  // A free worker takes any waiting request, and often the newest.
   Path other_page{};       // takes the place of this share of the pages
   double other_share = 0;
+  double spread = 0;                       // Times that are not exponential vary by up to this share.
   double slowed = 1;                       // Work that begins now takes this many times as long.
   double timed_page = 0, timed_usual = 0;  // what a published port says
   double passed_visitors = 0;              // a second, before that port overflowed
@@ -171,6 +172,10 @@ class ModelledSite {
   };
 
   double Draw(double mean) { return -mean * std::log(1 - random_.Unit() * 0.999999 - 1e-9); }
+  double TimeOf(const Path& path) {
+    if (path.random) return Draw(path.seconds);
+    return path.seconds * (spread > 0 ? 1 + spread * (2 * random_.Unit() - 1) : 1);
+  }
   void At(double at, std::function<void()> event) { events_.emplace(at, std::move(event)); }
   std::size_t NewVisit(int requests, bool with_page) {
     visits_.push_back({now, requests, with_page});
@@ -245,8 +250,7 @@ class ModelledSite {
   }
 
   void Begin(Request request) {
-    if (request.left == 0)
-      request.left = slowed * (request.path.random ? Draw(request.path.seconds) : request.path.seconds);
+    if (request.left == 0) request.left = slowed * TimeOf(request.path);
     const bool takes_turns = computes && request.path.needs_worker;
     const double turn = takes_turns ? std::min(request.left, 0.01) : request.left;
     if (takes_turns) cpu_seconds_ += turn;

@@ -223,7 +223,7 @@ double ConcurrencyLimit::SlowdownMost(const Point& point, double stretch, const 
 
 // Returns whether the normal times are clearly too short.
 bool ConcurrencyLimit::IsStarved(const Point& point, const LimitTick& tick) const {
-  return tick.IsBeyondWaiting(round_.answers.Stretch() / slowdown_, kGain * point.inside);
+  return IsBeyondWaiting(round_.answers.Stretch() / slowdown_, kGain * tick.boxes * point.inside);
 }
 
 // A stretch of 2 may be the work of this limit, or a slowdown. Only another limit tells which.

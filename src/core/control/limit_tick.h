@@ -51,12 +51,9 @@ struct LimitTick {
   double exempt = 0;              // further open requests, which have places of their own
   double boxes = kBoxesCounted;   // that may have a replica of the service, up to kBoxesCounted
   bool refuses = false;           // The queue is short now.
-
-  // Returns whether answers are too late for waiting to explain it, with so many requests inside. Saturated replicas have at
-  // least one busy worker, which those of several boxes may share.
-  bool IsBeyondWaiting(double stretch, double requests) const {
-    return stretch > std::max(kLate, boxes * requests);
-  }
 };
+
+// Saturated replicas have at least one busy worker. Returns whether answers are too late for so many requests to share it.
+inline bool IsBeyondWaiting(double stretch, double requests) { return stretch > std::max(kLate, requests); }
 
 }  // namespace hs
