@@ -263,6 +263,23 @@ class Changes(PathsCase):
             connection.close()
             self.soon(lambda: self.cluster.healthy(name), [], f"{name} sleeps")
 
+    @long_only
+    def test_a_connection_of_the_last_moment_keeps_a_service_awake(self):
+        """A new version falls asleep about 1.1 s after it is healthy."""
+        delays = {Server(f"late{number}", number % 2, lines=("x-scale: {min: 0, max: 1, idle: 3s}",)): 0.75 + 0.05 * number
+                  for number in range(8)}
+
+        def call_late(server):
+            self.cluster.wait(lambda: self.cluster.healthy(server.name) or deployed.done(), 4 * PATIENCE, f"{server.name} runs")
+            time.sleep(delays[server])
+            return server.name, self.call(server, PROXY)
+        with concurrent.futures.ThreadPoolExecutor(1 + len(delays)) as pool:
+            deployed = pool.submit(self.deploy_servers, [*SERVERS, *delays])
+            calls = dict(pool.map(call_late, delays))
+            deployed.result()
+        settle(6)
+        self.assert_all_work(calls, "after twice their idle time")
+
 
 @long_only
 class Drain(PathsCase):

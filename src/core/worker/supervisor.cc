@@ -332,8 +332,8 @@ void Supervisor::BeginStop(Now now, Own& own) {
   } else if (own.process == Process::kAsked || own.terminating) {
     Enter(now, own, ReplicaState::kStopping, own.stop_cause);  // signalled once it has a process, or already
   } else if (own.status.state == ReplicaState::kRunning) {
-    own.signal_at = now.mono + tunables_.drain_wait;
     own.idle = own.busy = false;
+    own.signal_at = now.mono + DrainWait(own);
     own.served_until_stop = true;
     Enter(now, own, ReplicaState::kDraining, own.stop_cause);
   } else {
@@ -552,7 +552,7 @@ void Supervisor::Enter(Now now, Own& own, ReplicaState state, std::string cause)
 // What passed while this agent slept counts for nothing: neither a drain nor a proof of life.
 void Supervisor::AfterSleep(Now now) {
   for (auto& [id, own] : owns_) {
-    if (own.signal_at != kNever && !own.terminating) own.signal_at = now.mono + tunables_.drain_wait;
+    if (own.signal_at != kNever && !own.terminating) own.signal_at = now.mono + DrainWait(own);
     if (own.spec.health.kind == HealthKind::kNone) own.next_probe = now.mono + kProofOfLife;
     DelayTimeout(now, own);
   }

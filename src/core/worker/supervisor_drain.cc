@@ -1,9 +1,16 @@
 // How long a replica drains: what the door says of it while it does.
 #include <algorithm>
 
+#include "core/model/sleep.h"
 #include "core/worker/supervisor.h"
 
 namespace hs {
+namespace {
+
+// Boxes measure use once a second. A connection that came just before its service fell asleep cancels the drain that late.
+constexpr Duration kSleeperDrainLeast = 3s;
+
+}  // namespace
 
 void Supervisor::Apply(Now now, const ReplicaIdle& input) {
   Own* own = Find(input.id);
@@ -12,14 +19,12 @@ void Supervisor::Apply(Now now, const ReplicaIdle& input) {
   own->idle = true;
 }
 
-// What runs has as long to end as the process itself. One that pauses in a cut cluster does not: the others count on
-// drain_wait (PauseWait).
 void Supervisor::Apply(Now, const ReplicaBusy& input) {
   Own* own = Find(input.id);
   if (own == nullptr || own->signal_at == kNever || own->terminating || own->busy) return;
-  if (own->spec.singleton == Singleton::kPause) return;
+  const Duration before = DrainWait(*own);
   own->busy = true;
-  own->signal_at += DrainWait(*own) - tunables_.drain_wait;
+  own->signal_at += DrainWait(*own) - before;
 }
 
 // There is no drain: doors have dropped it already, and another box may wait for the volume.
@@ -36,8 +41,12 @@ void Supervisor::Apply(Now now, const VolumesWithdrawn& input) {
   }
 }
 
+// What runs has as long to end as the process itself. One that pauses in a cut cluster does not: the others count on
+// drain_wait (PauseWait).
 Duration Supervisor::DrainWait(const Own& own) const {
-  return own.busy ? std::max(tunables_.drain_wait, own.spec.stop_grace) : tunables_.drain_wait;
+  if (own.spec.singleton == Singleton::kPause) return tunables_.drain_wait;
+  return std::max({tunables_.drain_wait, own.busy ? own.spec.stop_grace : Duration{},
+                   MaySleep(own.spec) ? kSleeperDrainLeast : Duration{}});
 }
 
 }  // namespace hs

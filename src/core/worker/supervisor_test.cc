@@ -228,6 +228,20 @@ TEST_F(SupervisorTest, RunningRequestsAreWaitedForUpToTheGracePeriod) {
   ASSERT_EQ(All<SignalReplica>().size(), 1u);
 }
 
+TEST_F(SupervisorTest, AReplicaThatFallsAsleepDrainsUntilItsLastConnectionCanHaveWokenIt) {
+  tunables_.drain_wait = 0s;
+  Make({});
+  spec_.scale = ScaleSpec{.min = 0};
+  RunHealthy();
+  Slice({{kWeb, kWeb}});
+  Awake(2s);
+  Slice({{kWeb, {}}});
+  EXPECT_EQ(Web().state, ReplicaState::kRunning);
+  Slice({{kWeb, kWeb}});
+  Give(ReplicaIdle{kWeb});
+  EXPECT_EQ(All<SignalReplica>().size(), 1u);
+}
+
 TEST_F(SupervisorTest, APauseInACutClusterWaitsForNoRequests) {
   spec_.stop_grace = 60s;
   spec_.singleton = Singleton::kPause;
