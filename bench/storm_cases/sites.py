@@ -23,6 +23,7 @@ class Site:
     capacity: float | None = None  # visits a second; None: it is measured
     install: tuple[str, str] | None = None  # the path and the content of a form that sets the site up
     lock: tuple[str, ...] = ()  # a command in `db` that locks what pages read, for {seconds}
+    volumes: dict[str, Any] = dataclasses.field(default_factory=dict)
 
     def images(self) -> set[str]:
         return {service["image"].split("/")[1].split(":")[0] for service in self.services.values()}

@@ -67,7 +67,8 @@ def name_of(pid: int) -> str:
 class Stage(contextlib.ExitStack):
     """Once it is made, every door serves the site: over HTTPS by a route, or over HTTP if `web` has `ports`."""
 
-    def __init__(self, site: Site, binary: str) -> None:
+    def __init__(self, site: Site, binary: str, sizes_mib: tuple[int, ...] = SIZES_MIB,
+                 kind_of_box: type[SizedBox] = SizedBox) -> None:
         super().__init__()
         self.site, self.tls = site, "ports" not in site.services["web"]
         self.port = HTTPS_PORT if self.tls else PUBLISHED_PORT
@@ -76,25 +77,30 @@ class Stage(contextlib.ExitStack):
         with contextlib.ExitStack() as started:
             self._groups = started.enter_context(contextlib.ExitStack())  # they are empty only after the cluster's end
             self.cluster = started.enter_context(
-                Cluster(len(SIZES_MIB), first="127.76.1.1", binary=binary, extra=("--trust-proxy", PROXY),
+                Cluster(len(sizes_mib), first="127.76.1.1", binary=binary, extra=("--trust-proxy", PROXY),
                         directory=tempfile.mkdtemp(prefix="hs-")))
-            self.cluster.start().wait_members(len(SIZES_MIB))
-            self._boxes = [self._groups.enter_context(contextlib.closing(SizedBox(node, size)))
-                           for node, size in zip(self.cluster.nodes, SIZES_MIB)]
-            self.cluster.wait_members(len(SIZES_MIB))
-            self._deploy(site.with_keys("web", route(HOST)) if self.tls else site)
+            self.cluster.start().wait_members(len(sizes_mib))
+            self._boxes = [self._groups.enter_context(contextlib.closing(kind_of_box(node, size)))
+                           for node, size in zip(self.cluster.nodes, sizes_mib)]
+            self.cluster.wait_members(len(sizes_mib))
+            self._project = pathlib.Path(self.cluster.directory, "project")
+            self._write_project()
+            self.deploy(site)
             self._await_site()
             self.asset_bytes = {path: len(self.ask_replica(path)) for path in site.assets}
             self.push(started.pop_all())
 
-    def _deploy(self, site: Site) -> None:
-        project = pathlib.Path(self.cluster.directory, "project")
-        write_app(project / "app")
+    def _write_project(self) -> None:
+        write_app(self._project / "app")
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-days", "90", "-subj", f"/CN={HOST}", "-addext", f"subjectAltName=DNS:{HOST},DNS:{QUIET_HOST}",
-                        "-keyout", "site.key", "-out", "site.crt"], cwd=project, check=True, capture_output=True)
-        (project / "compose.yaml").write_text(json.dumps({"name": "storm", "services": site.services}))
-        self.cluster.deploy(str(project / "compose.yaml"), timeout=PATIENCE)
+                        "-keyout", "site.key", "-out", "site.crt"], cwd=self._project, check=True, capture_output=True)
+
+    def deploy(self, site: Site) -> None:
+        services = (site.with_keys("web", route(HOST)) if self.tls else site).services
+        path = self._project / "compose.yaml"
+        path.write_text(json.dumps({"name": "storm", "services": services, "volumes": site.volumes}))
+        self.cluster.deploy(str(path), timeout=PATIENCE)
 
     def _await_site(self) -> None:
         site, marker = self.site, self.site.marker.encode()
@@ -103,8 +109,12 @@ class Stage(contextlib.ExitStack):
             path, form = site.install
             self.cluster.wait(lambda: self.ask_replica(path, form=form), 120, "the site is installed", every=0.5)
         self.cluster.wait(lambda: marker in self.ask_replica(site.page), 120, "the replica serves its page", every=0.5)
+        self.await_doors()
+
+    def await_doors(self) -> None:
+        page, marker = self.site.page, self.site.marker.encode()
         for node in self.cluster.nodes:
-            self.cluster.wait(lambda: marker in self.ask_door(node, site.page), 60, f"{node.name} serves the page", every=0.5)
+            self.cluster.wait(lambda: marker in self.ask_door(node, page), 60, f"{node.name} serves the page", every=0.5)
 
     def ask_replica(self, *paths: str, form: str | None = None) -> bytes:
         """From inside the container, so that no door sees it."""
@@ -148,6 +158,9 @@ class Stage(contextlib.ExitStack):
     def container_pids(self) -> list[int]:
         """The first process of each container."""
         return [pid for box in self._boxes for pid in box.commands()]
+
+    def kernel_kills(self) -> int:
+        return sum(box.kernel_kills() for box in self._boxes)
 
     def database_connections(self) -> int:
         """PostgreSQL has a process for each, and names the user and the database in its title."""
