@@ -18,12 +18,12 @@ constexpr double kRise = 1.25;
 constexpr double kSteady = 2, kChance = 3;
 constexpr double kPortWeight = 0.3;  // of one look; a port counts few connections in a second
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
+constexpr double kUnprobedSeconds = 1;  // The limit never probes upward at such answers.
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
 
-// Many replicas behind one database have few busy workers each, and so do replicas that wait for their processor.
-bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) {
-  return tick.replicas == 1 && !tick.shares_processor && IsBeyondWaiting(answers.Stretch(), tick.inside);
-}
+// On several boxes, a retry that stays would add to those of the others in a shared database. Behind a port, the limit
+// begins so low that it must stay nevertheless.
+bool MayRetryStay(const LimitTick& tick) { return tick.boxes == 1 || tick.is_bypassed; }
 
 }  // namespace
 
@@ -86,6 +86,16 @@ bool CalmPlaces::ServesLess(const LimitTick& tick, const AnswerTimes& latest, do
   const bool lacks_answers = rate < kLoss * calm_.count || (IsPortSteady() && latest.Stretch() > kTimely);
   return (kGain * tick.queued >= tick.inside && lacks_answers) ||
          (latest.Stretch() > kClearStretch && tick.inside < calm_.count * latest.took / latest.count);
+}
+
+// Many replicas behind one database have few busy workers each, and so do replicas that wait for their processor.
+// Slow answers may be due to waiting or not, and only a retry tells which.
+bool CalmPlaces::MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const {
+  const double stretch = answers.Stretch();
+  const bool is_untried = tick.boxes == 1 && reached_ == kUnbounded && stretch > kGain &&
+                          std::min(stretch, kLate) * tick.usual > kUnprobedSeconds;
+  return tick.replicas == 1 && !tick.shares_processor &&
+         (is_untried || IsBeyondWaiting(stretch, tick.inside));
 }
 
 // Only work is counted, since a client that has left asks for no assets.
@@ -158,7 +168,10 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   const double stretch = latest.Stretch(), took = latest.count > 0 ? latest.took / latest.count : 0;
   // Quick requests would hide late pages in the mean.
   const double work_took = std::max(took, stretch * tick.usual);
-  if (places_ > 0 && tick.refuses && (!is_retry_ || now_ >= proven_at_)) return End(tick, work_took);
+  // A retry that has cost no time waits for a second wave of answers, since their number varies by chance.
+  const bool stays = places_ > 0 && is_retry_ && MayRetryStay(tick);
+  const double grace = stays && work_took <= kRise * first_took_ ? first_took_ : 0;
+  if (places_ > 0 && tick.refuses && (!is_retry_ || now_ >= proven_at_ + grace)) return End(tick, work_took);
   // Replicas that serve less than in calm may have few workers, so they get places only for the usual traffic.
   const bool is_slower =
       is_slower_ && stretch > kLate && AnswerRate(std::max(kSpanLeast, work_took)).count >= calm_.count;
@@ -169,7 +182,8 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
     // A crowd by chance can look like a slowdown, and must not leave its places to the next storm.
     const bool is_over = latest.count >= kEnoughAnswers && stretch <= kTimely;
     places_ = is_over ? 0 : std::min(places_, kGain * tick.inside + kChance);
-  } else if (took > 0 && (is_slower || !IsStorm() || (retries && MayHaveIdleWorkers(tick, latest)))) {
+  } else if (took > 0 &&
+             (is_slower || stays || !IsStorm() || (retries && MayHaveIdleWorkers(tick, latest)))) {
     const double span = std::max(kSpanLeast, work_took);
     const double rate = AnswerRate(std::max(span, std::min(now_ - unqueued_at_, kSpanMost))).count;
     if (places_ == 0) {

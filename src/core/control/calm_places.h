@@ -12,7 +12,7 @@
 //
 // The places end when requests are refused although they have stopped rising. The refusals may have another cause, such as
 // a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown,
-// or their answers are too late for even one busy worker.
+// or their answers are too late for even one busy worker. Answers of over a second get such tries until one has cost time.
 //
 // Invariant: there are no such places while answers take over kPromptSeconds, and no retry while they take over kQueueDeadline.
 //
@@ -57,6 +57,7 @@ class CalmPlaces {
   bool IsPortSteady() const;
   bool IsStorm() const;
   bool ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const;
+  bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const;
   bool IsWorthRetrying(const LimitTick& tick) const;
   void Begin(const LimitTick& tick, double work_took);
   // `span`: the time of an answer. `needed`: the places that the usual traffic fills.

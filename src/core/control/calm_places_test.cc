@@ -187,6 +187,45 @@ TEST(CalmPlaces, MostVisitorsAreServedWhenASlowdownComesWithMoreTrafficOrIsSever
   }
 }
 
+// A port's time follows the slowdown for a while before the overflow, so waiting could explain the first answers.
+TEST(CalmPlaces, ASlowdownThatLooksLikeAStormIsFoundByTrying) {
+  struct Row {
+    const char* what;
+    std::size_t boxes;
+    double timed;  // by the port; 0: the service has a route
+    Slowdown slowdown;
+    double served_least;
+  };
+  const Row rows[] = {{"a port, steady traffic", 1, 0.45, {0.1, 2.2, 5}, 0.8},
+                      {"a port, three times the traffic", 1, 0.45, {0.1, 1.2, 15}, 0.85},
+                      {"a port, five times the traffic", 1, 0.45, {0.1, 1.2, 25}, 0.8},
+                      {"a port, three boxes", 3, 0.3, {0.1, 1.2, 25}, 0.8},
+                      {"a route, five times the traffic", 1, 0, {0.4, 1.2, 25}, 0.5}};
+  for (const auto& [what, boxes, timed, slowdown, served_least] : rows) {
+    double whole = 0, visits = 0;
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+      ModelledSite site(seed);
+      site.spread = 0.3;
+      site.asset.kind = "2f";
+      site.assets = 3;
+      for (std::size_t box = 1; box < boxes; ++box) site.AddReplica(box);
+      if (timed > 0) {
+        OverflowAfter({timed, slowdown.after, 5 * 0.67}, site);
+        site.ports = 3;
+      } else {
+        SlowDown({slowdown.before, slowdown.after, 5}, site);
+      }
+      site.visitors = slowdown.visitors;
+      const ModelledSite::Seen seen = site.Run(45);
+      site.visitors = 0;
+      whole += seen.whole + site.Run(site.patience).whole;
+      visits += seen.visits;
+    }
+    fmt::print("{}: {:.0f} % served\n", what, 100 * whole / visits);
+    EXPECT_GT(whole, served_least * visits) << what;
+  }
+}
+
 // A box that misses the slowdown keeps a low limit, and the doors then send it most requests.
 TEST(CalmPlaces, NoBoxStaysBehindWhenASlowdownComesWithMoreTraffic) {
   for (const double before : {0.06, 0.1}) {
