@@ -156,6 +156,18 @@ bool RequestKinds::AreQuickKindsAtWork() const {
   return IsContended() && busy_ < kBusyLeast && quick > (1 - kQuickShare) * all;
 }
 
+// Files go ahead since they follow a page. Slow ones that are still answered long after the last page follow none.
+void RequestKinds::FindFilesThatKeepPagesOut(double now) {
+  const bool serves_pages = std::ranges::any_of(kinds_, [&](const auto& entry) {
+    const auto& [name, kind] = entry;
+    return !name.ends_with(kAssetMark) && !IsQuick(kind) && now - kind.prompt_at < kStaysAfter;
+  });
+  for (auto& [name, kind] : kinds_) {
+    const bool does_now = !serves_pages && name.ends_with(kAssetMark) && now - kind.prompt_at < 1;
+    kind.kept_pages_out = IsContended() && !IsQuick(kind) && (kind.kept_pages_out || does_now);
+  }
+}
+
 bool RequestKinds::Kind::IsMostlyWork(double now) const {
   return calm_prompt >= kQuietInside && std::max(normal, former) >= kQuickSeconds &&
          now - first_at > 2 * kStaysAfter && calm_late <= kLateShare * calm_prompt;
@@ -349,7 +361,7 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
     share.orders[name].open_max = static_cast<std::uint32_t>(kind.places + kQuietInside + tick.streams);
   } else if (is_quick) {
     share.orders[name].ahead = true;
-  } else if (is_mistaken) {
+  } else if (is_mistaken || kind.kept_pages_out) {
     share.orders[name].is_work = true;
   }
 }
@@ -367,6 +379,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   EstimateInside(now, tick);
   const double presumed_after = PresumedAfter(now, tick);
   quick_at_work_ = AreQuickKindsAtWork();
+  FindFilesThatKeepPagesOut(now);
 
   // A plain service answers in milliseconds, so its requests that stay are no work.
   KindsShare share{.answers = {.count = tick.untimed}, .places = unnamed_.Standing(now, kStuckAfter)};

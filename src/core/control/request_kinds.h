@@ -124,6 +124,7 @@ class RequestKinds {
     double refuting = 0;  // prompt answers since a request last stayed
     bool overtaken = false;
     bool stalled = false;
+    bool kept_pages_out = false;    // in the present overload
     bool is_timed = false;          // by a published port
     double unfinished_seconds = 0;  // spent on answers that have not ended
     AnswerTimes latest{};           // the prompt answers of about the last 5 s
@@ -161,6 +162,7 @@ class RequestKinds {
   bool IsContended() const;
   bool IsQuick(const Kind& kind) const;
   bool AreQuickKindsAtWork() const;
+  void FindFilesThatKeepPagesOut(double now);
   void ChooseRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
