@@ -217,6 +217,7 @@ exec $dump $server --user="$user" --single-transaction --routines --events --no-
 // The load lifts limits that the data may have been written without. Accounts other than root may not set global variables,
 // name other definers or use tablespaces, so `adapt` removes those clauses. It also removes tablespaces that the dump does not
 // create. A view on a view needs its definer, so the restored accounts take effect before the views.
+// Without views they take effect only at the end, so one more connection tries the password.
 // Under LOCK TABLES, MariaDB refuses the rows of a table that has a sequence as a default.
 constexpr std::string_view kMysqlBack = R"sh(begins ' dump '
 line=
@@ -260,11 +261,12 @@ adapt() {
   printf '%s\n' "SET $session;" "$drops" "$first" "$second"
   rest '-- Dump completed'
 } | adapt | sql --comments ${lenient:+--force} >/dev/null || [ -n "$lenient" ]
-[ "$user" != root ] || refusal=$(printf '%s\n' "$limits" "$kept" 'FLUSH PRIVILEGES;' | sql 2>&1) || if has "$refusal" 'ERROR 1045 '; then
-  flaw "Access denied for root: the service needs the password that root had at the time of the backup"
-else
-  flaw "$refusal"
-fi
+[ "$user" != root ] || refusal=$(printf '%s\n' "$limits" "$kept" 'FLUSH PRIVILEGES;' | sql 2>&1 && sql -e 'DO 0' 2>&1) ||
+  if has "$refusal" 'ERROR 1045 '; then
+    flaw "Access denied for root: the service needs the password that root had at the time of the backup"
+  else
+    flaw "$refusal"
+  fi
 )sh";
 
 // The temporary server is the only one that forks. Images from MongoDB 6 on have only the shell mongosh.
