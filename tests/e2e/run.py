@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Runs the end-to-end tests: real agents, HAProxy and work, on loopback addresses.
 
     python3 tests/e2e/run.py                      # all of tests/e2e/test_*.py

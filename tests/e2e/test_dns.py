@@ -262,7 +262,8 @@ class Upgraded(DnsCase):
         shutil.rmtree(node.data)
         current, self.cluster.binary = self.cluster.binary, V0_2.program(os.path.join(self.cluster.directory, "released"))
         self.cluster.start()
-        super().setUp()
+        self.cluster.deploy(self.write_compose(STACK))
+        self.wait_services("app", "keys", "inner")  # In 0.2, `exec` does not see a plain process's resolv.conf.
         before = self.pids()
         self.assertEqual(self.look_up("app", "git")[1], [])
         node.stop_agent()
