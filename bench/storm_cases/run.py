@@ -28,7 +28,7 @@ class Run:
         """Each crowd has addresses and random arrivals of its own. Later `words` override earlier ones."""
         number, stage = len(self.crowds), self.stage
         crowd = Crowd(name, ["--doors", ",".join(f"{node.ip}:{stage.port}" for node in self.doors), "--host", HOST,
-                             "--from", f"127.{128 + 16 * number}.0.1", "--seed", str(self.options.seed + number),
+                             "--from", f"127.{128 + 16 * (number % 8)}.0.1", "--seed", str(self.options.seed + number),
                              *(["--tls"] if stage.tls else []), *words], phases)
         stage.callback(crowd.close)
         self.crowds.append(crowd)
