@@ -9,6 +9,7 @@ Where Compose is not installed, the answers of tests/golden/compose_answers.txt 
 import hashlib
 import json
 import os
+import re
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -41,11 +42,17 @@ def record_of(seed: int, project: Project, answer: Answer) -> list[str]:
     return [str(seed), digest(str(project)), "refused" if answer.values == REFUSED else digest(answer.values)]
 
 
-def is_wanted_difference(theirs: Answer, ours: Answer) -> bool:
-    """A bracket or a lone backquote in a command. Variables bring them there, so the generator cannot leave them out."""
-    words = [word for values in ours.values.get("services", {}).values() for key in ("command", "entrypoint")
-             for word in values.get(key, [])]
-    return "invalid command line string" in theirs.said and any(set(word) & set("()`") for word in words)
+def is_wanted_difference(project: Project, theirs: Answer, ours: Answer) -> bool:
+    """Rows of `Differences` that variables bring about, so that the generator cannot leave them out."""
+    if ours.values == REFUSED:
+        return False
+    services = ours.values.get("services", {})
+    if command := re.search(r"'services\[(.+?)\]\.\w+' invalid command line string", theirs.said):
+        words = [word for values in services.values() for key in ("command", "entrypoint") for word in values.get(key, [])]
+        return command[1] not in services or any(set(word) & set("()`") for word in words)
+    if template := re.search(r'Invalid template: "(.+)"', theirs.said):
+        return bool(re.search(r"\$\{\w+:?[-+]" + re.escape(template[1]), str(project)))
+    return bool(re.search(r"\.ports items at \d+ and \d+ are equal", theirs.said))
 
 
 class Generated(unittest.TestCase):
@@ -59,7 +66,7 @@ class Generated(unittest.TestCase):
             project = generate(seed)
             theirs, ours = answers(project)
             assert theirs
-            if is_wanted_difference(theirs, ours):
+            if is_wanted_difference(project, theirs, ours):
                 return record_of(seed, project, ours), ""
             wrong = differences(theirs.values, ours.values)
             if not wrong and theirs.values != REFUSED:
@@ -135,6 +142,8 @@ class Differences(unittest.TestCase):
         (service("env_file: e.env", e="A", dotenv="A=1"), A, None, "1"),
         (service("env_file: e.env", e="A=\udce9\n"), A, "\ufffd", "refused"),
         (service("command: f(x)"), "command", "refused", ["f(x)"]),
+        (service("ports: [{target: 81, published: '80'}, {target: 81, published: 80}]"), "ports", "refused", ["80:81/tcp"]),
+        (service("environment: {A: $Z}", dotenv="Z={}${Z:+pg://u:p@h/db${_X1-${A:}}}\n"), A, "refused", "{}"),
         (service("user: 1000"), "user", "refused", "1000"),
         (service("user: "), "image", "refused", "x"),
         (service("user: a, user: a"), "user", "refused", "a"),
