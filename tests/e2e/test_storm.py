@@ -157,6 +157,14 @@ class Storm(ClusterCase):
         self.assertEqual(*(sum(second[key] for second in seconds[31:]) for key in ("first_try", "arrived")), seconds)
 
     @long_only
+    def test_a_storm_for_a_file_that_the_app_always_renders_keeps_no_page_out(self):
+        doors = self.routed_doors()
+        ordinary = self.visitors(doors, "--patience", "5", "4:36")
+        self.visitors(doors, "--from", "127.76.53.1", "--page", "/thumbs/1.jpg", "4:12", f"{5 * CAPACITY}:24")
+        seconds = self.seconds_of(ordinary)
+        self.assertGreater(sum(second["served"] for second in seconds[20:35]), 0, seconds)
+
+    @long_only
     def test_some_seconds_of_quick_answers_do_not_end_the_protection(self):
         doors = self.routed_doors()
         for upset in ("fail", "cache"):

@@ -156,15 +156,16 @@ bool RequestKinds::AreQuickKindsAtWork() const {
   return IsContended() && busy_ < kBusyLeast && quick > (1 - kQuickShare) * all;
 }
 
-// Files go ahead since they follow a page. Slow ones that are still answered long after the last page follow none.
+// Files go ahead since they follow a page. Those that fill the replicas long after the last page follow none.
 void RequestKinds::FindFilesThatKeepPagesOut(double now) {
   const bool serves_pages = std::ranges::any_of(kinds_, [&](const auto& entry) {
     const auto& [name, kind] = entry;
     return !name.ends_with(kAssetMark) && !IsQuick(kind) && now - kind.prompt_at < kStaysAfter;
   });
   for (auto& [name, kind] : kinds_) {
-    const bool does_now = !serves_pages && name.ends_with(kAssetMark) && now - kind.prompt_at < 1;
-    kind.kept_pages_out = IsContended() && !IsQuick(kind) && (kind.kept_pages_out || does_now);
+    const bool fills_replicas = now - kind.prompt_at < 1 && kind.inside > inside_before_ / 2;
+    const bool does_now = !serves_pages && name.ends_with(kAssetMark) && fills_replicas;
+    kind.kept_pages_out = IsContended() && (kind.kept_pages_out || does_now);
   }
 }
 
@@ -349,7 +350,7 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
   const bool is_mistaken =
       quick_at_work_ && IsQuick(kind) &&
       kind.latest.took > std::max(kQuickSeconds, kind.normal / kQuickShare) * kind.latest.count;
-  const bool is_quick = usual() >= kQuickSeconds && IsQuick(kind) && !is_mistaken;
+  const bool is_quick = usual() >= kQuickSeconds && IsQuick(kind) && !is_mistaken && !kind.kept_pages_out;
   if (is_mistaken) share.mistaken += tick.prompt;
   // Web sockets that reconnect at once are finite in number, and each is work only once.
   if (now - kind.streamed_at < kPresumedAfter) {

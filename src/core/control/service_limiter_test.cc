@@ -145,20 +145,25 @@ TEST(ServiceLimiter, FilesThatHaveBecomeWorkDoNotKeepPagesOut) {
   }
 }
 
-// As those of an app that scales images.
+// As those of an app that scales images. Quick files of the same kind hide that in its normal time.
 TEST(ServiceLimiter, FilesThatWereAlwaysWorkDoNotKeepPagesOut) {
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    ModelledSite site(seed);
-    site.other_page = {.kind = "2f", .seconds = site.page.seconds};
-    site.other_share = 0.3;
-    site.visitors = 0.2 * site.Capacity();
-    site.Run(60);
-    site.other_share = 0.95;
-    site.visitors = 5 * site.Capacity();
-    site.Run(10);
-    ModelledSite::Seen seen = site.Run(60);
-    EXPECT_GT(seen.whole, 0.85 * 60 * site.Capacity()) << "seed " << seed;
-    EXPECT_GT(seen.answered[site.page.kind], 0.5 * 0.05 * seen.whole) << "seed " << seed;
+  for (const int assets : {0, 5}) {
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+      SCOPED_TRACE(fmt::format("{} assets, seed {}", assets, seed));
+      ModelledSite site(seed);
+      site.asset.kind = "2f";
+      site.assets = assets;
+      site.other_page = {.kind = site.asset.kind, .seconds = site.page.seconds};
+      site.other_share = 0.5;
+      site.visitors = 0.2 * site.Capacity();
+      site.Run(60);
+      site.other_share = 0.95;
+      site.visitors = 5 * site.Capacity();
+      site.Run(10);
+      ModelledSite::Seen seen = site.Run(60);
+      EXPECT_GT(seen.whole, 0.85 * 60 * site.Capacity());
+      EXPECT_GT(seen.answered[site.page.kind], 0.5 * 0.05 * seen.whole);
+    }
   }
 }
 

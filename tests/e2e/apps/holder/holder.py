@@ -18,7 +18,7 @@ HEADS = {
     "/poll": b"",
     "/upload": b"",
 }
-WORK_SECONDS = {"/work": 0.04, "/page": 0.1, "/slow": 0.4, "/files/404.css": 0.1}
+WORK_SECONDS = {"/work": 0.04, "/page": 0.1, "/slow": 0.4, "/files/404.css": 0.1, "/thumbs/1.jpg": 0.1}
 held = {}
 workers = asyncio.Semaphore(2)
 upset = {"fail": 0.0, "cache": 0.0}  # until when
