@@ -35,7 +35,12 @@ ONCE_REFUSED = [
     "env_file: [{path: a.env, required: false, format: dotenv}]",
     "x-service: web",
     "x-note: '${A:=x}'",
+    'environment: {KEY: "${KEY:-first\\nsecond}"}',
+    """command: "run `a'b` c'" """,
+    """command: "run '${E:+{}' ${E}" """,
 ]
+# The exceptions of docs/UPGRADES.md: a malformed or missing env file, and a variable that the file requires.
+ONLY_0_2_ACCEPTED = r"env:\d+: |COMPOSE_ENV_FILES: .+: there is no such file|the variable \w+ is not set: "
 
 
 def project_with(keys):
@@ -75,8 +80,7 @@ class ReleasedFiles(unittest.TestCase):
         cwd = self.write(project)
         why = self.refusal(binary_path(), project, cwd)
         releases = self.accepting(project, cwd) if why else []
-        # The exceptions of docs/UPGRADES.md: a malformed env file, and a variable that the file requires.
-        if releases == [V0_2] and all(re.search(r"env:\d+: |the variable \w+ is not set: ", line) for line in why.splitlines()):
+        if releases == [V0_2] and all(re.search(ONLY_0_2_ACCEPTED, line) for line in why.splitlines()):
             return
         self.assertEqual(releases, [], why)
 
@@ -110,6 +114,14 @@ class ReleasedFiles(unittest.TestCase):
                 done = run([binary_path(), "config", "--json"], project, cwd)
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertTrue(json.loads(done.stdout)["warnings"])
+
+    def test_values_that_compose_refuses_are_those_of_the_release_that_accepted_them(self):
+        project = project_with("""image: x, environment: {KEY: "${KEY:-a\\nb}"}, command: "run '${E:+{}' ${E}`'` d'" """)
+        cwd = self.write(project)
+        for program in (self.programs[V0_2], binary_path()):
+            said = run([program, "config", "--show-secrets"], project, cwd).stdout
+            self.assertIn('KEY: "a\\nb"', said)
+            self.assertIn('[run, "", "`` d"]', said)
 
     def test_a_misplaced_or_misspelled_key_is_named_and_refuses_no_more_than_before(self):
         self.assertIn("x-copies", keys_of_the_readers())

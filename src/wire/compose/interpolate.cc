@@ -24,10 +24,11 @@ std::string_view NameAt(std::string_view text) {
 class Interpolation {
  public:
   Interpolation(const std::map<std::string, std::string>& variables, ReplicaNames names,
-                std::vector<std::string>& unset)
+                std::vector<std::string>& unset, Braces braces)
       : variables_(variables),
         keep_(names == ReplicaNames::kKept),
         leave_(names == ReplicaNames::kLeft),
+        braces_(braces),
         unset_(unset) {}
 
   Result<std::string> Run(std::string_view text, int depth) {
@@ -66,7 +67,7 @@ class Interpolation {
   }
 
   Result<std::string> Braced(std::string_view& text, int depth) {
-    const std::string_view body = BodyOf(text);
+    const std::string_view body = braces_ == Braces::kPaired ? PairedBodyOf(text) : BodyOf(text);
     if (body.data() == nullptr) return BadInput("${ is not closed");
     text.remove_prefix(body.size() + 3);
     const std::string_view name = NameAt(body);
@@ -110,6 +111,15 @@ class Interpolation {
     return body;
   }
 
+  static std::string_view PairedBodyOf(std::string_view text) {
+    int open = 0;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+      if (text.substr(i).starts_with("${")) ++open;
+      if (text[i] == '}' && --open == 0) return text.substr(2, i - 2);
+    }
+    return {};
+  }
+
   std::string ValueOf(std::string_view name) {
     const auto found = variables_.find(std::string(name));
     if (found != variables_.end()) return found->second;
@@ -121,6 +131,7 @@ class Interpolation {
   const std::map<std::string, std::string>& variables_;
   const bool keep_;
   const bool leave_;
+  const Braces braces_;
   std::vector<std::string>& unset_;
 };
 
@@ -131,8 +142,8 @@ bool IsRuntimeVariable(std::string_view name) {
 }
 
 Result<std::string> Interpolate(std::string_view text, const std::map<std::string, std::string>& variables,
-                                ReplicaNames names, std::vector<std::string>& unset) {
-  return Interpolation(variables, names, unset).Run(text, 0);
+                                ReplicaNames names, std::vector<std::string>& unset, Braces braces) {
+  return Interpolation(variables, names, unset, braces).Run(text, 0);
 }
 
 }  // namespace hs::compose

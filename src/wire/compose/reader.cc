@@ -139,6 +139,9 @@ void Reader::CheckVariables(const Spot& spot) {
     std::vector<std::string> unset;
     const auto text = Interpolate(spot.node->text, VariablesOf(spot), ReplicaNames::kKept, unset);
     if (text) return;
+    if (Interpolate(spot.node->text, VariablesOf(spot), ReplicaNames::kKept, unset, Braces::kPaired))
+      return Warn(spot, text.error().message +
+                            ". Homeostat reads on to the matching }, but Docker Compose refuses it");
     // With `${NAME:?}`, the file itself asks to be refused.
     std::string optional = spot.node->text;
     std::ranges::replace(optional, '?', '-');
@@ -165,6 +168,11 @@ std::optional<std::string> Reader::Text(const Spot& spot) {
   }
   std::vector<std::string> unset;
   auto text = Interpolate(spot.node->text, VariablesOf(spot), names_, unset);
+  if (!text) {
+    unset.clear();
+    if (auto paired = Interpolate(spot.node->text, VariablesOf(spot), names_, unset, Braces::kPaired))
+      text = std::move(paired);
+  }
   if (!text) {
     Problem(spot, text.error().message);
     return std::nullopt;
@@ -268,6 +276,16 @@ std::optional<std::vector<std::string>> Reader::Command(const Spot& spot) {
   const auto text = Text(spot);
   if (!text) return std::nullopt;
   auto command = SplitCommand(*text);
+  if (!command) {
+    std::vector<std::string> unset;
+    const std::string paired =
+        Interpolate(spot.node->text, VariablesOf(spot), names_, unset, Braces::kPaired).value_or(*text);
+    if (auto words = SplitWords(paired); words && IsText(paired, kComposeBytesMax)) {
+      Warn(spot,
+           command.error().message + ". Homeostat splits it as a shell does, but Docker Compose refuses it");
+      command = CommandWords{.words = std::move(*words)};
+    }
+  }
   if (!command || command->words.size() > 1024) {
     Problem(spot, command ? "has more than 1024 words" : command.error().message);
     return std::nullopt;

@@ -34,9 +34,13 @@ bool IsRuntimeVariable(std::string_view name);
 // kLeft: those without a value stay for the shell that runs in the replica.
 enum class ReplicaNames { kFilled, kKept, kLeft };
 
+// Where a `${` ends. kPaired: at its own `}`, also in a later line. Files that Compose refuses have deployed that way.
+enum class Braces { kAsCompose, kPaired };
+
 // Compose's interpolation; a $ that begins no variable stays. `unset` gets the names that had no value and became
 // nothing. With kKept, `$PORT` and the like stay as they are.
 Result<std::string> Interpolate(std::string_view text, const std::map<std::string, std::string>& variables,
-                                ReplicaNames names, std::vector<std::string>& unset);
+                                ReplicaNames names, std::vector<std::string>& unset,
+                                Braces braces = Braces::kAsCompose);
 
 }  // namespace hs::compose
