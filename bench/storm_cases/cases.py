@@ -100,8 +100,8 @@ def below_capacity(run: Run) -> None:
     run.report_failures("failed at 70 % of capacity", crowd)
 
 
-def slower_dependency(run: Run) -> None:
-    crowd = run.visitors("visitors", [(15, run.seconds)], "--page", "/search")
+def slower_dependency(run: Run, usual: float = 15, later: float = 15) -> None:
+    crowd = run.visitors("visitors", [(usual, run.calm.stop), (later, run.seconds - run.calm.stop)], "--page", "/search")
     time.sleep(run.calm.stop)
     run.stage.ask_replica("/slow-down")
     run.finish()
@@ -178,6 +178,8 @@ CASES = {
     "below": Case(GUNICORN, below_capacity, ()),
     "slower": Case(NODE, slower_dependency, ()),
     "ports-slower": Case(behind_ports(NODE).site, slower_dependency, ()),
+    "slower-busier": Case(NODE, functools.partial(slower_dependency, usual=6, later=30), ()),
+    "ports-slower-busier": Case(behind_ports(NODE).site, functools.partial(slower_dependency, usual=6, later=30), ()),
     "polls": Case(NODE, functools.partial(reconnect, words=("--page", "/poll")), ()),
     "sockets": Case(NODE, functools.partial(reconnect, words=("--page", "/socket", "--web-socket")), ()),
     "escape-upgrade": Case(GUNICORN, functools.partial(escape, words=headers(*UPGRADE)), (5,)),
