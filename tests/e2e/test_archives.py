@@ -20,7 +20,7 @@ from cluster import binary_path
 from released import V0_3, V0_4, V0_5
 from support import LONG
 
-SEEDS = range(20 if LONG else 2)
+SEEDS = range(20 if LONG else 3)
 HELPER = os.path.join(os.path.dirname(binary_path()), "homeostat-bundle")
 SHALLOW = Features(deep=False)  # other programs stop at PATH_MAX
 OF_LIBARCHIVE = Features(deep=False, beyond_libarchive=False)

@@ -93,8 +93,8 @@ std::string PaxRecordsOf(const FileEntry& entry) {
   return records;
 }
 
-bool PaxRecords::Add(std::string_view header_name, std::string_view text) {
-  by_libarchive_ = header_name.starts_with("PaxHeader/") || header_name.contains("/PaxHeader/");
+bool PaxRecords::Add(std::string_view text, bool by_libarchive) {
+  by_libarchive_ = by_libarchive;
   while (!text.empty() && text.front() != '\0') {
     const std::size_t blank = text.find(' ');
     const auto length = ParseDecimal(text.substr(0, blank));

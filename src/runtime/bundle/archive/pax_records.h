@@ -18,8 +18,8 @@ std::string PaxRecordsOf(const FileEntry& entry);
 
 class PaxRecords {
  public:
-  // `header_name` tells which program wrote them. False: they are not valid.
-  bool Add(std::string_view header_name, std::string_view text);
+  // False: they are not valid.
+  bool Add(std::string_view text, bool by_libarchive);
 
   // The last value of `key`; null: there is none.
   const std::string* Find(std::string_view key) const;

@@ -158,7 +158,11 @@ Result<void> TarReader::ReadPreamble(const TarBlock& header, Preambles& preamble
   }
   const std::string name = NameInHeader(header);
   preambles.sealed = name == kSealedEntry;
-  return preambles.records.Add(name, text) ? Result<void>() : Damaged("an extended header is not valid");
+  // A user's folder may have that name too, but GNU tar ends no number with a blank.
+  const bool by_libarchive =
+      ("/" + name).contains("/PaxHeader/") && header.Text(TarBlock::kMode).ends_with(' ');
+  return preambles.records.Add(text, by_libarchive) ? Result<void>()
+                                                    : Damaged("an extended header is not valid");
 }
 
 Result<void> TarReader::Describe(const TarBlock& header, const Preambles& preambles) {
