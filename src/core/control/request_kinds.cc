@@ -54,7 +54,9 @@ AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick
   const double late = were_late ? tick.prompt + tick.late : tick.late;
   kind.flowing = kind.flowing * std::exp(-seconds / kFlowMemory) +
                  (2 * answers.took + kPromptSeconds * late) / kFlowMemory;
-  if (!IsContended()) {
+  // While pages fail at once, their few late answers would make them look like long polls.
+  const bool fails = kind.failed_at > kind.prompt_at && now - kind.failed_at < kStaysAfter;
+  if (!IsContended() && !fails) {
     const double fade = std::exp(-(answers.count + late) / (2 * kLearnedMax));
     kind.calm_prompt = kind.calm_prompt * fade + answers.count;
     kind.calm_late = kind.calm_late * fade + late;

@@ -104,6 +104,24 @@ TEST(ServiceLimiter, NoUpsetInAStormOutlastsItself) {
   }
 }
 
+// Long polls have places of their own, so such pages would have no limit.
+TEST(ServiceLimiter, PagesThatFailedAtOnceAreNotTakenForLongPolls) {
+  const auto errors = std::ranges::find(kUpsets, std::string_view("errors"), &Upset::what);
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    ModelledSite site(seed);
+    site.is_unfair = true;
+    site.workers = 3;
+    site.other_page = {.kind = site.page.kind, .seconds = 8, .needs_worker = false};
+    site.other_share = 0.02;
+    site.visitors = 0.2 * site.Capacity();
+    site.Run(60);
+    site.visitors = 5 * site.Capacity();
+    site.Run(15);
+    errors->happen(site, 60);
+    EXPECT_LT(site.Run(40).inside_max, 500) << "seed " << seed;
+  }
+}
+
 TEST(ServiceLimiter, AQueueThatItsClientsLeaveServesTheNewestFirst) {
   for (const double door_share : {1.0, 0.33, 0.0}) {
     for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
