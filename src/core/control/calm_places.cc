@@ -18,7 +18,6 @@ constexpr double kRise = 1.25;
 constexpr double kSteady = 2, kChance = 3;
 constexpr double kPortWeight = 0.3;  // of one look; a port counts few connections in a second
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
-constexpr double kUnprobedSeconds = 1;  // The limit never probes upward at such answers.
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
 
 // On several boxes, a retry that stays would add to those of the others in a shared database. Behind a port, the limit
@@ -92,8 +91,9 @@ bool CalmPlaces::ServesLess(const LimitTick& tick, const AnswerTimes& latest, do
 // Slow answers may be due to waiting or not, and only a retry tells which.
 bool CalmPlaces::MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const {
   const double stretch = answers.Stretch();
-  const bool is_untried = tick.boxes == 1 && reached_ == kUnbounded && stretch > kGain &&
-                          std::min(stretch, kLate) * tick.usual > kUnprobedSeconds;
+  // The retries of several boxes add up in a shared database.
+  const bool is_cheap = tick.boxes == 1 || stretch * tick.usual < kRetryWait;
+  const bool is_untried = reached_ == kUnbounded && stretch > kGain && is_cheap;
   return tick.replicas == 1 && !tick.shares_processor &&
          (is_untried || IsBeyondWaiting(stretch, tick.inside));
 }
@@ -120,7 +120,9 @@ void CalmPlaces::Begin(const LimitTick& tick, double work_took) {
 }
 
 void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
-  const double answered = is_retry_ ? WorkRate(std::max(span, first_took_), tick) *
+  // A few answers may be missing by chance, and the retry would then try nothing.
+  const double first_rate = tick.boxes == 1 ? first_inside_ / first_took_ : 0;
+  const double answered = is_retry_ ? std::max(first_rate, WorkRate(std::max(span, first_took_), tick)) *
                                           std::min({kGain * first_took_, first_took_ + kRetryWait, kSpanMost})
                                     : WorkRate(span, tick) * (first_took_ + kWaitInside);
   const double places = std::min({kGain * needed, answered, kLimitMax * std::max<double>(1, tick.replicas)});
@@ -133,18 +135,43 @@ void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
   places_ = std::max(places_, places);
 }
 
+// In saturated replicas, the time grows as the requests inside do. With room it stays. The root lies halfway between.
+// That does not hold if other boxes share the workers, or if the requests share a processor and end together.
+bool CalmPlaces::HasFoundRoom(const LimitTick& tick, double work_took) const {
+  const double growth = tick.inside / first_inside_;
+  if (tick.boxes > 1 || tick.shares_processor || growth < kTimely) return false;
+  const double took_most = std::sqrt(growth) * first_took_;
+  return work_took <= took_most && tick.inside <= took_most * WorkRate(std::max(kSpanLeast, work_took), tick);
+}
+
+bool CalmPlaces::AnswersMore(const LimitTick& tick) const {
+  return WorkRate(kSpanMost, tick) * first_took_ >= kRise * first_inside_;
+}
+
+bool CalmPlaces::IsOver(const LimitTick& tick, double work_took) const {
+  if (!is_retry_) return tick.refuses;
+  // Near the capacity, the places may hold the whole queue, and nothing is refused.
+  if (!tick.refuses) {
+    return now_ > proven_at_ + kSpanMost && tick.inside > kTimely * first_inside_ &&
+           work_took > kRise * first_took_ && !AnswersMore(tick);
+  }
+  // A retry that has cost no time waits for a second wave of answers, since their number varies by chance.
+  return now_ >= proven_at_ + (MayRetryStay(tick) && work_took <= kRise * first_took_ ? first_took_ : 0);
+}
+
 double CalmPlaces::End(const LimitTick& tick, double work_took) {
+  const bool has_room = HasFoundRoom(tick, work_took);
   const double work = WorkRate(kSpanMost, tick);
   // An app that serves the newest request first hides its backlog from the times of its answers.
   if (is_retry_ && work > 0) work_took = std::max(work_took, tick.inside / work);
-  const bool has_cost_time = work_took > kRise * first_took_;
+  const bool has_cost_time = !has_room && work_took > kRise * first_took_;
   if (has_cost_time) reached_ = work;
   retry_at_ = now_ + retry_pause_;
   retry_pause_ = std::min(kGain * retry_pause_, kCalmMemory);
   places_ = 0;
 
   const double took = std::min(first_took_, work_took);
-  if (!has_cost_time && work * first_took_ >= kRise * first_inside_) return took;
+  if (has_room || (!has_cost_time && AnswersMore(tick))) return took;
   // The first answers may have waited inside, as those of any limit do.
   return is_retry_ || IsStorm() ? 0 : took / kGain;
 }
@@ -168,10 +195,8 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   const double stretch = latest.Stretch(), took = latest.count > 0 ? latest.took / latest.count : 0;
   // Quick requests would hide late pages in the mean.
   const double work_took = std::max(took, stretch * tick.usual);
-  // A retry that has cost no time waits for a second wave of answers, since their number varies by chance.
+  if (places_ > 0 && IsOver(tick, work_took)) return End(tick, work_took);
   const bool stays = places_ > 0 && is_retry_ && MayRetryStay(tick);
-  const double grace = stays && work_took <= kRise * first_took_ ? first_took_ : 0;
-  if (places_ > 0 && tick.refuses && (!is_retry_ || now_ >= proven_at_ + grace)) return End(tick, work_took);
   // Replicas that serve less than in calm may have few workers, so they get places only for the usual traffic.
   const bool is_slower =
       is_slower_ && stretch > kLate && AnswerRate(std::max(kSpanLeast, work_took)).count >= calm_.count;

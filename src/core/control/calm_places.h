@@ -12,7 +12,8 @@
 //
 // The places end when requests are refused although they have stopped rising. The refusals may have another cause, such as
 // a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown,
-// or their answers are too late for even one busy worker. Answers of over a second get such tries until one has cost time.
+// or their answers are too late for even one busy worker. Answers of over twice their normal time get such tries until
+// one has cost time: with the normal time alone, a slowdown would hold the limit down for ever.
 //
 // Invariant: there are no such places while answers take over kPromptSeconds, and no retry while they take over kQueueDeadline.
 //
@@ -62,6 +63,10 @@ class CalmPlaces {
   void Begin(const LimitTick& tick, double work_took);
   // `span`: the time of an answer. `needed`: the places that the usual traffic fills.
   void Raise(const LimitTick& tick, double span, double needed);
+  // These compare the present with the time when the places began.
+  bool HasFoundRoom(const LimitTick& tick, double work_took) const;
+  bool AnswersMore(const LimitTick& tick) const;
+  bool IsOver(const LimitTick& tick, double work_took) const;
   // Returns what Step does.
   double End(const LimitTick& tick, double work_took);
 

@@ -200,7 +200,11 @@ TEST(CalmPlaces, ASlowdownThatLooksLikeAStormIsFoundByTrying) {
                       {"a port, three times the traffic", 1, 0.45, {0.1, 1.2, 15}, 0.85},
                       {"a port, five times the traffic", 1, 0.45, {0.1, 1.2, 25}, 0.8},
                       {"a port, three boxes", 3, 0.3, {0.1, 1.2, 25}, 0.8},
-                      {"a route, five times the traffic", 1, 0, {0.4, 1.2, 25}, 0.5}};
+                      {"a port, quick pages", 1, 0.25, {0.2, 0.6, 50}, 0.8},
+                      {"a route, five times the traffic", 1, 0, {0.4, 1.2, 25}, 0.7},
+                      {"a route, quick pages", 1, 0, {0.2, 0.6, 50}, 0.75},
+                      {"a route, quick pages, three boxes", 3, 0, {0.2, 0.6, 50}, 0.7},
+                      {"a route, much slower pages", 1, 0, {0.2, 1.5, 25}, 0.8}};
   for (const auto& [what, boxes, timed, slowdown, served_least] : rows) {
     double whole = 0, visits = 0;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
