@@ -104,6 +104,11 @@ bool CalmPlaces::IsWorthRetrying(const LimitTick& tick) const {
   const double work = rate.Weight(tick.usual);
   // Scaling may have put many replicas on several boxes behind one database. A retry would only add to its queue.
   if ((tick.boxes > 1 && tick.replicas > 1) || now_ < retry_at_ || work == 0) return false;
+  // Answers that a locked database has held up would make every time of the retry look short.
+  double pause = 0, later = now_;
+  for (auto look = looks_.rbegin(); look != looks_.rend(); ++look)
+    pause = std::max(pause, std::exchange(later, look->at) - look->at);
+  if (pause > kRetryWait && pause * work > 2 * kEnoughAnswers) return false;
   // By Little's law, these answers are those of the present limit.
   const bool is_settled = rate.took < kTimely * tick.inside && tick.inside < kTimely * rate.took;
   const double expected = IsPortSteady() || MayHaveIdleWorkers(tick, rate)

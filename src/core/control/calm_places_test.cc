@@ -287,6 +287,22 @@ TEST(CalmPlaces, AStormBehindABusyPortIsNoSlowdown) {
   }
 }
 
+TEST(CalmPlaces, AShortLockEarlyInAStormStartsNoRetry) {
+  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 16;
+    site.page.seconds = 0.3;
+    site.spread = 0.3;
+    site.patience = 2;
+    site.visitors = 0.3 * site.Capacity();
+    site.Run(30);
+    site.visitors = 1.5 * site.Capacity();
+    site.Run(3);
+    site.Stall(2);
+    EXPECT_GT(site.Run(60).whole, 0.88 * 60 * site.Capacity()) << "seed " << seed;
+  }
+}
+
 TEST(CalmPlaces, AnAppWithoutRoomDoesNotGetEverMoreRequests) {
   for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
     ModelledSite site(seed);
