@@ -111,11 +111,14 @@ class Interpolation {
     return body;
   }
 
+  // The braces of a JSON default pair up too. If they do not, only those of variables count.
   static std::string_view PairedBodyOf(std::string_view text) {
-    int open = 0;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-      if (text.substr(i).starts_with("${")) ++open;
-      if (text[i] == '}' && --open == 0) return text.substr(2, i - 2);
+    for (const std::string_view opening : {"{", "${"}) {
+      int open = 0;
+      for (std::size_t i = 0; i < text.size(); ++i) {
+        if (text.substr(i).starts_with(opening)) ++open;
+        if (text[i] == '}' && --open == 0) return text.substr(2, i - 2);
+      }
     }
     return {};
   }

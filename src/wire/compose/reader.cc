@@ -48,6 +48,14 @@ bool NamesWorkingDirectory(const YamlNode& node) {
                              [](const YamlEntry& entry) { return NamesWorkingDirectory(*entry.value); });
 }
 
+// Reads `text` as Compose does. What Compose refuses may have deployed with paired braces.
+Result<std::string> Fill(std::string_view text, const std::map<std::string, std::string>& variables,
+                         ReplicaNames names, std::vector<std::string>& unset) {
+  if (auto filled = Interpolate(text, variables, names, unset)) return filled;
+  unset.clear();
+  return Interpolate(text, variables, names, unset, Braces::kPaired);
+}
+
 }  // namespace
 
 const SourceFile& Reader::FileOf(const Spot& spot) const {
@@ -62,7 +70,7 @@ std::string Reader::Format(Mark mark, std::string_view path, std::string_view wh
 void Reader::Problem(const Spot& spot, std::string_view why) {
   std::vector<std::string> unset;
   if (spot.node && spot.node->kind == YamlNode::Kind::kScalar) {
-    const auto filled = Interpolate(spot.node->text, VariablesOf(spot), names_, unset);
+    const auto filled = Fill(spot.node->text, VariablesOf(spot), names_, unset);
     if (!filled) unset.clear();
   }
   if (unset.empty()) return Problem(spot.mark, spot.path, why);
@@ -139,9 +147,8 @@ void Reader::CheckVariables(const Spot& spot) {
     std::vector<std::string> unset;
     const auto text = Interpolate(spot.node->text, VariablesOf(spot), ReplicaNames::kKept, unset);
     if (text) return;
-    if (Interpolate(spot.node->text, VariablesOf(spot), ReplicaNames::kKept, unset, Braces::kPaired))
-      return Warn(spot, text.error().message +
-                            ". Homeostat reads on to the matching }, but Docker Compose refuses it");
+    if (Fill(spot.node->text, VariablesOf(spot), ReplicaNames::kKept, unset))
+      return Warn(spot, "Homeostat reads each ${ up to its matching }, but Docker Compose refuses it");
     // With `${NAME:?}`, the file itself asks to be refused.
     std::string optional = spot.node->text;
     std::ranges::replace(optional, '?', '-');
@@ -158,7 +165,7 @@ void Reader::SetProjectName(const std::string& name) {
 std::string Reader::Filled(const YamlNode& node) const {
   std::vector<std::string> unset;
   const auto& variables = *files_[static_cast<std::size_t>(node.mark.file)].variables;
-  return Interpolate(node.text, variables, ReplicaNames::kFilled, unset).value_or(node.text);
+  return Fill(node.text, variables, ReplicaNames::kFilled, unset).value_or(node.text);
 }
 
 std::optional<std::string> Reader::Text(const Spot& spot) {
@@ -167,12 +174,7 @@ std::optional<std::string> Reader::Text(const Spot& spot) {
     return std::nullopt;
   }
   std::vector<std::string> unset;
-  auto text = Interpolate(spot.node->text, VariablesOf(spot), names_, unset);
-  if (!text) {
-    unset.clear();
-    if (auto paired = Interpolate(spot.node->text, VariablesOf(spot), names_, unset, Braces::kPaired))
-      text = std::move(paired);
-  }
+  auto text = Fill(spot.node->text, VariablesOf(spot), names_, unset);
   if (!text) {
     Problem(spot, text.error().message);
     return std::nullopt;
