@@ -30,6 +30,9 @@ constexpr std::string_view kNotStarted = "could not be started: ";
 constexpr std::string_view kAfterProgram[] = {": No such file", ": Permission denied", ": Exec format",
                                               ": executable file not found"};
 
+// An incident's summary cuts a long cause, and with it the words that follow a command.
+constexpr std::string_view kCut = " ...";
+
 // From the first quote to the end of the last one.
 struct QuotedRange {
   std::size_t begin = kNowhere;
@@ -55,6 +58,10 @@ std::string WithQuote(std::string_view text) {
     for (const std::string_view before : kBeforeCheck) begin = std::min(begin, Behind(text, before));
     range.Add(begin < at ? begin : 0, text.size());
   }
+  if (const std::size_t cut = text.rfind(kCut); cut != kNowhere) {
+    for (const std::string_view before : kBeforeCheck) range.Add(Behind(text, before), cut);
+    range.Add(Behind(text, kNotStarted), cut);
+  }
   for (const auto& [words, then] : kQuoteLeads)
     range.Add(Behind(text, then, Behind(text, words)), text.size());
   for (const std::string_view after : kAfterProgram) {
@@ -73,8 +80,8 @@ std::string WithQuote(std::string_view text) {
 
 bool MayLackQuotes(std::string_view text) {
   const auto has = [text](std::string_view words) { return text.contains(words); };
-  return has(kNotStarted) || std::ranges::any_of(kAfterCheck, has) ||
-         std::ranges::any_of(kQuoteLeads, has, &QuoteLead::words);
+  return has(kNotStarted) || (has(kCut) && std::ranges::any_of(kBeforeCheck, has)) ||
+         std::ranges::any_of(kAfterCheck, has) || std::ranges::any_of(kQuoteLeads, has, &QuoteLead::words);
 }
 
 std::string WithQuotes(std::string_view sentence) {

@@ -9,7 +9,9 @@ namespace {
 
 TEST(ReleasedQuotes, CommandsAndOutputOfOlderBoxesAreFound) {
   for (const char* sentence :
-       {"2 health checks in a row failed, the last: sh -c X: exit code 3: X", "web (X: not done within 2 s)",
+       {"Cause: 3 checks failed, the last: curl -uX ... web: restarted.",
+        "Cause: could not be started: X ...",
+        "2 health checks in a row failed, the last: sh -c X: exit code 3: X", "web (X: not done within 2 s)",
         "X: killed by signal 9", "the volume a could not be copied: it ended with code 1: X",
         "GET 127.0.0.1:1/?a=X: answered 404", "could not be started: /X: No such file or directory",
         "job a: 1 of 1 tasks done: --reduce: exit 1\nX",
