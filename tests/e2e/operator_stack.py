@@ -229,7 +229,13 @@ class StackSteps:
         return services[name] if is_free or self.must_succeed(STACK, services) else None
 
     def do_sleep(self, name):
-        return self.check_ended("idle", [name], AGREEMENT_S) if self.sleeper(name) else SKIPPED
+        if not self.sleeper(name):
+            return SKIPPED
+        self.writers.resting.add(name)
+        try:
+            return self.check_ended("idle", [name], AGREEMENT_S)
+        finally:
+            self.writers.resting.discard(name)
 
     def knock(self, service):
         """Whether a request to its published port is answered."""

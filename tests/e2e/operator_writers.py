@@ -47,6 +47,7 @@ class Writers:
         self.site, self.ledger, self.numbers = site, ledger, ledger.numbers
         self.all = []
         self.crowds = set()  # services that may have several writers now
+        self.resting = set()  # services that write no rows now, since writes keep a service awake
         self.sharing = set()  # pairs of services that stood in one file
         self.faults = {}  # kind of violation -> words
         self.only_writers = set()  # places of a box that a service with one replica has written
@@ -159,7 +160,7 @@ class Writers:
         if service is None:
             return
         writer.in_crowd |= service.name in self.crowds or service.mode in ("two", "scaled") or service.order == "start-first"
-        if writer.orders:
+        if writer.orders or (service.name in self.resting and writer.rows_left is None):
             return
         if writer.rows_left is not None:
             if writer.rows_left == 0:
