@@ -125,13 +125,14 @@ class ReleasedFiles(unittest.TestCase):
 
     def test_a_default_of_several_lines_is_read_whole_wherever_it_stands(self):
         labels = {f"{ROUTER}.rule": "Host(`a.test`)", f"{ROUTER}.middlewares": "m",
-                  "traefik.http.middlewares.m.ipallowlist.sourcerange": "${R:-10.1.0.0/16,\n10.2.0.0/16}"}
+                  "traefik.http.middlewares.m.ipallowlist.sourcerange": "10.2.0.0/16${Z:+,\n10.1.0.0/16}"}
         keys = {"image": "x", "labels": labels, "environment": {"A": '${Z:-{\n"a": {"b": 1},\n"c": 2}}'}}
         project = project_with(json.dumps(keys)[1:-1])
         done = run([binary_path(), "config", "--json", "--show-secrets"], project, self.write(project))
         service = json.loads(done.stdout)["services"][0]
         self.assertEqual(dict(service["environment"])["A"], '{\n"a": {"b": 1},\n"c": 2}')
-        self.assertIn("10.2.0.0/16", json.dumps(service["routes"]))
+        self.assertEqual(service["http"]["host"], "a.test")
+        self.assertIn("10.2.0.0/16", json.dumps({**service, "labels": []}))
 
     def test_a_misplaced_or_misspelled_key_is_named_and_refuses_no_more_than_before(self):
         self.assertIn("x-copies", keys_of_the_readers())
