@@ -120,7 +120,8 @@ bool CalmPlaces::IsWorthRetrying(const LimitTick& tick) const {
 
 void CalmPlaces::Begin(const LimitTick& tick, double work_took) {
   is_retry_ = tick.has_refused;
-  first_took_ = is_retry_ ? std::min(work_took, tick.inside / WorkRate(kSpanMost, tick)) : work_took;
+  first_took_ = work_took;
+  if (is_retry_) first_took_ = std::min(work_took, AnswerRate(kSpanMost).took / WorkRate(kSpanMost, tick));
   tried_ = first_inside_ = tick.inside;
 }
 
