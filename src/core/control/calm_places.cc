@@ -197,6 +197,9 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
     retry_pause_ = kSpanMost;
     retry_at_ = now_ + retry_pause_;
   }
+  // The limit itself has just tried more, and has yet to judge the answers.
+  if (places_ == 0 && tick.boxes == 1 && tick.inside > kLate * AnswerRate(kSpanMost).took)
+    retry_at_ = std::max(retry_at_, now_ + kSpanMost);
 
   const double stretch = latest.Stretch(), took = latest.count > 0 ? latest.took / latest.count : 0;
   // Quick requests would hide late pages in the mean.
