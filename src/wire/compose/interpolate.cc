@@ -111,16 +111,16 @@ class Interpolation {
     return body;
   }
 
-  // The braces of a JSON default pair up too. If they do not, only those of variables count.
-  static std::string_view PairedBodyOf(std::string_view text) {
-    for (const std::string_view opening : {"{", "${"}) {
-      int open = 0;
-      for (std::size_t i = 0; i < text.size(); ++i) {
-        if (text.substr(i).starts_with(opening)) ++open;
-        if (text[i] == '}' && --open == 0) return text.substr(2, i - 2);
-      }
+  // The braces of a JSON default pair up too. Once they do not, only those of variables count: each further search for
+  // their end would read the whole text again.
+  std::string_view PairedBodyOf(std::string_view text) {
+    const std::string_view opening = unbalanced_ ? "${" : "{";
+    int open = 0;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+      if (text.substr(i).starts_with(opening)) ++open;
+      if (text[i] == '}' && --open == 0) return text.substr(2, i - 2);
     }
-    return {};
+    return std::exchange(unbalanced_, true) ? std::string_view() : PairedBodyOf(text);
   }
 
   std::string ValueOf(std::string_view name) {
@@ -135,6 +135,7 @@ class Interpolation {
   const bool keep_;
   const bool leave_;
   const Braces braces_;
+  bool unbalanced_ = false;
   std::vector<std::string>& unset_;
 };
 
