@@ -7,7 +7,7 @@ import time
 
 from operator_boxes import wait
 from operator_ledger import Violation, difference, read_place
-from operator_projects import path_below, place_of
+from operator_projects import path_below, place_of, volumes_of
 from operator_status import Asked, boxes_differ, services_differ
 
 AGREEMENT_S = 60
@@ -30,12 +30,19 @@ class Judge:
 
     def after_step(self):
         insist(self.replicas_differ, AGREEMENT_S)
+        blocked = self.blocked(self.site.running()[0].get("/v1/replicas") or [])
         for writer in self.writers.live():
-            for mount, place in writer.mounts:
+            for mount, place in writer.mounts if writer.service.name not in blocked else []:
                 self.check_view(writer, mount, place)
         insist(self.migration_is_lost, AGREEMENT_S)
         insist(self.volumes_differ, AGREEMENT_S)
         insist(self.status_differs, AGREEMENT_S)
+
+    def blocked(self, rows):
+        """Services that are rightly not healthy: another service must load their volume's dump, and does not run."""
+        running = {writer.service.name for writer in self.writers.live()}
+        volumes = {volume for each in self.asked.services().values() if each.name not in running for volume in volumes_of(each)}
+        return {row["service"] for row in rows for volume in volumes if row["error"].startswith(f"its volume {volume} waits until")}
 
     def check_view(self, writer, mount, place):
         """A backup may restart the replica of a place that is not settled. Its successor is then judged."""
@@ -71,7 +78,8 @@ class Judge:
             return Violation("no-answer", f"{box} has no status")
         if words := boxes_differ(status, self.site):
             return Violation("status-of-boxes-differs", words)
-        if words := services_differ(status, self.asked, self.writers.live()):
+        blocked = self.blocked(box.get("/v1/replicas") or [])
+        if words := services_differ(status, self.asked, [each for each in self.writers.live() if each.service.name not in blocked]):
             return Violation("status-of-services-differs", words)
         if bool(status["down"]) != self.was_down:
             done = self.site.command(box, "status", "--check")
@@ -87,7 +95,7 @@ class Judge:
             return Violation("no-answer", f"{self.site.running()[0]} does not list the replicas")
         writers = self.writers.live()
         services = [*self.asked.services().values(), *(writer.service for writer in writers)]
-        ending = {each.name for each in services if not each.lasts}
+        ending = {each.name for each in services if not each.lasts} | self.blocked(rows)
         lasting = [writer for writer in writers if writer.service.name not in ending]
         real = collections.Counter((writer.service.name, writer.box.name) for writer in lasting)
         told = collections.Counter((row["service"], row["node"]) for row in rows if row["node"] in up

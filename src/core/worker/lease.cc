@@ -58,7 +58,12 @@ std::string WhyNotReady(const Documents& documents, NodeId self, const ServiceSp
   for (const std::string& volume : BindingVolumes(spec)) {
     const VolumeDoc* place = FindVolume(documents, volume);
     if (place == nullptr || place->box != self) continue;
-    if (place->state == VolumeState::kReading) return std::string(kReadsCopy) + volume + ": " + place->copy;
+    if (place->state == VolumeState::kReading) {
+      if (std::ranges::count(spec.copies, volume, &BackupPlan::volume) > 0)
+        return std::string(kReadsCopy) + volume + ": " + place->copy;
+      return "its volume " + volume + " waits until the service that backs it up runs and has loaded " +
+             place->copy;
+    }
     // After a failed load, the replica runs on the partial data until the restorer has killed it.
     if (place->state == VolumeState::kComing && !place->copy.empty())
       return "its volume " + volume + " is being restored from the backup " + place->copy;

@@ -82,6 +82,9 @@ TEST(VolumeLease, AServiceStartsWhereItsVolumeIs) {
   EXPECT_EQ(WhyNotReady(documents, LeaseNodeId(1), spec), "");
   put({"data", LeaseNodeId(1), "backups/data/1.dump", 1, VolumeState::kReading});
   EXPECT_EQ(why(true), "") << "it reads the copy in itself";
+  EXPECT_TRUE(
+      WhyNotReady(documents, LeaseNodeId(1), spec).contains("waits until the service that backs it up runs"));
+  spec.copies = {{.volume = "data"}};
   EXPECT_TRUE(WhyNotReady(documents, LeaseNodeId(1), spec).starts_with(kReadsCopy));
 }
 
