@@ -10,7 +10,7 @@ from typing import Any, Callable
 
 import psycopg2
 
-PAGE_S = 0.2
+PAGE_S = float(os.environ.get("PAGE_S", 0.2))
 EXCLUSIVE_S = float(os.environ.get("EXCLUSIVE_S", 0))
 kept = threading.local()
 

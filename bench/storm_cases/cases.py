@@ -7,7 +7,7 @@ from typing import Callable
 
 from storm_cases.crowd import Crowd
 from storm_cases.run import Run
-from storm_cases.sites import GUNICORN, NODE, SCALED, SPLIT, STATIC, WORDPRESS, Site
+from storm_cases.sites import BLOG, GUNICORN, NODE, SCALED, SPLIT, STATIC, WORDPRESS, Site
 from storm_cases.stage import PROXY, PUBLISHED_PORT, QUIET_HOST, closed_loop_rate, route
 
 LOCK_S = 15
@@ -160,6 +160,8 @@ def behind_ports(site: Site, play: Callable[..., None] = storm) -> Case:
 
 CASES = {
     "gunicorn": Case(GUNICORN, storm),
+    "blog": Case(BLOG, storm),
+    "ports-blog": behind_ports(BLOG),
     "split": Case(SPLIT, storm),
     "wordpress": Case(WORDPRESS, storm),
     "node": Case(NODE, storm),

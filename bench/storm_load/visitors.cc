@@ -58,6 +58,11 @@ void Visitors::LoadPage(Visitor& visitor) {
   std::string path = options.page;
   if (const std::size_t place = path.find("{n}"); place != std::string::npos)
     path.replace(place, 3, std::to_string(visitor.number));
+  if (const std::size_t place = path.find("{word}"); place != std::string::npos) {
+    std::string word = std::to_string(visitor.number);
+    for (char& digit : word) digit = static_cast<char>(digit - '0' + 'a');
+    path.replace(place, 6, word);
+  }
   visitor.connections.front().Get(path, options.page_headers, [this, &visitor](const Answer& answer) {
     const Outcome outcome = answer.Judge(200, answer.body.contains(run_.options.marker));
     if (outcome != &Second::served) return EndAttempt(visitor, outcome);
