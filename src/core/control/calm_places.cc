@@ -19,10 +19,24 @@ constexpr double kSteady = 2, kChance = 3;
 constexpr double kPortWeight = 0.3;  // of one look; a port counts few connections in a second
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
+constexpr double kLook = 0.1;  // seconds
+// A guess lets answers take at most so many times as long as its first ones, and so many seconds.
+constexpr double kGuessGrowth = 3, kGuessTookMost = 3.75;
+constexpr double kGuessedMost = 2.3;   // seconds; slower answers leave it too little to try
+constexpr double kGuessPause = 600;    // seconds, after one that has ended in refusals
+constexpr double kWaveEarliest = 0.6;  // of the time of the wave before
 
 // On several boxes, a retry that stays would add to those of the others in a shared database. Behind a port, the limit
 // begins so low that it must stay nevertheless.
 bool MayRetryStay(const LimitTick& tick) { return tick.boxes == 1 || tick.is_bypassed; }
+
+// Returns whether neither other boxes nor a busy processor can explain late answers.
+bool IsAloneAndIdle(const LimitTick& tick) { return tick.boxes == 1 && !tick.shares_processor; }
+
+// Returns the answers of work. In AnswerTimes::Weight, the assets of a quick page add up to a further one.
+double PagesOf(const LimitTick& tick) {
+  return tick.usual > 0 ? std::min(tick.answers.count, tick.answers.normal / tick.usual) : 0;
+}
 
 }  // namespace
 
@@ -31,6 +45,7 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   if (tick.queued == 0) unqueued_at_ = now_;
   while (!looks_.empty() && now_ - looks_.front().at > kPromptSeconds) looks_.pop_front();
   if (tick.answers.count > 0) looks_.push_back({now_, tick.answers});
+  answered_ += PagesOf(tick);
 
   const double open = tick.inside + tick.queued + tick.exempt;
   const double arrived = std::max(0.0, tick.answers.count + open - std::exchange(open_before_, open));
@@ -62,6 +77,15 @@ void CalmPlaces::WatchWork(const LimitTick& tick, const AnswerTimes& latest) {
   } else if (latest.Stretch() <= kTimely) {
     is_slower_ = false;
   }
+}
+
+// A storm in a queue of workers begins with timely answers, and they go on without a pause. A slowdown begins with a pause.
+void CalmPlaces::WatchPauses(double seconds, const LimitTick& tick, const AnswerTimes& latest) {
+  unworked_ =
+      tick.inside < 1 ? 0 : std::max(0.0, unworked_ + std::min(seconds, 2 * kLook) - tick.answers.Useful());
+  const bool is_timely = tick.answers.Weight(tick.usual) > 0.5 && latest.Stretch() <= kTimely;
+  if (tick.queued == 0 && (is_timely || tick.inside == 0)) has_paused_ = has_guessed_ = false;
+  if (unworked_ > tick.usual + kLook) has_paused_ = true;
 }
 
 AnswerTimes CalmPlaces::AnswerRate(double seconds) const {
@@ -118,24 +142,49 @@ bool CalmPlaces::IsWorthRetrying(const LimitTick& tick) const {
   return is_settled && rate.Stretch() > kTimely && expected > work + 2 * std::sqrt(work / kSpanMost);
 }
 
-void CalmPlaces::Begin(const LimitTick& tick, double work_took) {
-  is_retry_ = tick.has_refused;
+bool CalmPlaces::IsWorthGuessing(const LimitTick& tick, double stretch, double work_took) const {
+  // The pause of a slowdown that has long had its places says nothing about a storm. A port needs them anew for each overflow.
+  if (now_ < guess_at_ || (places_ > 0 && !tick.is_bypassed && unqueued_at_ - began_at_ > kSpanMost))
+    return false;
+  return has_paused_ && !has_guessed_ && IsAloneAndIdle(tick) && !tick.has_refused && tick.queued > 0 &&
+         stretch > kTimely && work_took <= kGuessedMost && IsStorm();
+}
+
+void CalmPlaces::Begin(Ground ground, const LimitTick& tick, double work_took) {
+  ground_ = ground;
+  has_guessed_ = has_guessed_ || ground == Ground::kGuess;
   first_took_ = work_took;
-  if (is_retry_) first_took_ = std::min(work_took, AnswerRate(kSpanMost).took / WorkRate(kSpanMost, tick));
+  if (is_retry()) first_took_ = std::min(work_took, AnswerRate(kSpanMost).took / WorkRate(kSpanMost, tick));
   tried_ = first_inside_ = tick.inside;
+  began_at_ = now_;
+  answered_ = PagesOf(tick);
+  places_ = 0;
+}
+
+double CalmPlaces::TookMost() const {
+  switch (ground_) {
+    case Ground::kSlowdown:
+      return first_took_ + kWaitInside;
+    case Ground::kGuess:
+      return std::min({kGuessGrowth * first_took_, first_took_ + kWaitInside, kGuessTookMost});
+    case Ground::kRetry:
+      return std::min({kGain * first_took_, first_took_ + kRetryWait, kSpanMost});
+  }
+  std::unreachable();
 }
 
 void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
   // A few answers may be missing by chance, and the retry would then try nothing.
   const double first_rate = tick.boxes == 1 ? first_inside_ / first_took_ : 0;
-  const double answered = is_retry_ ? std::max(first_rate, WorkRate(std::max(span, first_took_), tick)) *
-                                          std::min({kGain * first_took_, first_took_ + kRetryWait, kSpanMost})
-                                    : WorkRate(span, tick) * (first_took_ + kWaitInside);
-  const double places = std::min({kGain * needed, answered, kLimitMax * std::max<double>(1, tick.replicas)});
+  const double rate =
+      is_retry() ? std::max(first_rate, WorkRate(std::max(span, first_took_), tick)) : WorkRate(span, tick);
+  const double places =
+      std::min({kGain * needed, rate * TookMost(), kLimitMax * std::max<double>(1, tick.replicas)});
   // The first wave of answers is still coming. Behind a port, it may have waited for the requests that were let pass.
-  const bool is_first_wave = places_ == 0 && (is_retry_ || !tick.is_bypassed);
+  const bool is_first_wave = places_ == 0 && (is_retry() || !tick.is_bypassed || IsAloneAndIdle(tick));
   if (is_first_wave || places > kRise * tried_) {
-    proven_at_ = now_ + kRise * span;
+    // Assets make the pages among them look quicker.
+    proven_at_ = now_ + (ground_ == Ground::kGuess ? kTimely * std::max(span, first_took_) : kRise * span);
     tried_ = std::max(places, tick.inside);
   }
   places_ = std::max(places_, places);
@@ -155,7 +204,10 @@ bool CalmPlaces::AnswersMore(const LimitTick& tick) const {
 }
 
 bool CalmPlaces::IsOver(const LimitTick& tick, double work_took) const {
-  if (!is_retry_) return tick.refuses;
+  // More answers than requests that were inside: the pause came from a lock, or from the requests that a port let pass.
+  const bool is_quick_again =
+      now_ < began_at_ + kWaveEarliest * first_took_ && answered_ > kRise * first_inside_ + 0.5;
+  if (!is_retry()) return tick.refuses || (ground_ == Ground::kGuess && is_quick_again);
   // Near the capacity, the places may hold the whole queue, and nothing is refused.
   if (!tick.refuses) {
     return now_ > proven_at_ + kSpanMost && tick.inside > kTimely * first_inside_ &&
@@ -167,25 +219,33 @@ bool CalmPlaces::IsOver(const LimitTick& tick, double work_took) const {
 
 double CalmPlaces::End(const LimitTick& tick, double work_took) {
   const bool has_room = HasFoundRoom(tick, work_took);
+  // The latest answers were let in since the places began.
+  const bool were_tried = now_ - began_at_ >= work_took;
   const double work = WorkRate(kSpanMost, tick);
   // An app that serves the newest request first hides its backlog from the times of its answers.
-  if (is_retry_ && work > 0) work_took = std::max(work_took, tick.inside / work);
+  if (is_retry() && work > 0) work_took = std::max(work_took, tick.inside / work);
   const bool has_cost_time = !has_room && work_took > kRise * first_took_;
-  if (has_cost_time) reached_ = work;
+  // The first answers of a slowdown are its quickest, and some may be from before it.
+  const bool is_comparable = tick.boxes > 1 || (is_retry() && were_tried) ||
+                             (ground_ == Ground::kSlowdown && first_took_ >= kLate * tick.usual);
+  if (has_cost_time && is_comparable) reached_ = work;
   retry_at_ = now_ + retry_pause_;
   retry_pause_ = std::min(kGain * retry_pause_, kCalmMemory);
   places_ = 0;
+  if (ground_ == Ground::kGuess && tick.refuses) guess_at_ = now_ + kGuessPause;
+  if (ground_ == Ground::kGuess) return 0;  // It also brings more answers if the first ones were held up.
 
   const double took = std::min(first_took_, work_took);
   if (has_room || (!has_cost_time && AnswersMore(tick))) return took;
   // The first answers may have waited inside, as those of any limit do.
-  return is_retry_ || IsStorm() ? 0 : took / kGain;
+  return is_retry() || IsStorm() ? 0 : took / kGain;
 }
 
 double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes& latest,
                         const AnswerTimes& calm) {
   Count(seconds, tick);
   WatchWork(tick, latest);
+  WatchPauses(seconds, tick, latest);
   calm_ = calm;
   if (passed_ > calm.count && latest.count > 0) {
     calm_ = latest;
@@ -205,27 +265,36 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   // Quick requests would hide late pages in the mean.
   const double work_took = std::max(took, stretch * tick.usual);
   if (places_ > 0 && IsOver(tick, work_took)) return End(tick, work_took);
-  const bool stays = places_ > 0 && is_retry_ && MayRetryStay(tick);
   // Replicas that serve less than in calm may have few workers, so they get places only for the usual traffic.
   const bool is_slower =
       is_slower_ && stretch > kLate && AnswerRate(std::max(kSpanLeast, work_took)).count >= calm_.count;
-  const bool retries = places_ > 0 ? is_retry_ : tick.has_refused;
+  const double span = std::max(kSpanLeast, work_took);
+  if (!is_slower && IsWorthGuessing(tick, stretch, work_took)) {
+    Begin(Ground::kGuess, tick, work_took);
+    Raise(tick, span, tick.inside + tick.queued);
+  }
+  const bool stays = is_guess() || (places_ > 0 && is_retry() && MayRetryStay(tick));
+  const bool retries = places_ > 0 ? is_retry() : tick.has_refused;
   if (work_took > (retries ? kSpanMost : kPromptSeconds)) {
     if (places_ > 0) End(tick, work_took);
   } else if (tick.queued == 0) {
     // A crowd by chance can look like a slowdown, and must not leave its places to the next storm.
     const bool is_over = latest.count >= kEnoughAnswers && stretch <= kTimely;
-    places_ = is_over ? 0 : std::min(places_, kGain * tick.inside + kChance);
+    if (is_guess() && now_ > proven_at_ + kSpanMost) ground_ = Ground::kSlowdown;  // All are served.
+    // Few are inside between two waves. A port lets its connections pass again after seconds, and soon overflows anew.
+    const double kept = places_ * std::exp(-seconds / (passed_ >= 1 ? ToSeconds(kOverloadEcho) : kSpanMost));
+    places_ = is_over || (tick.inside == 0 && kept <= kChance)
+                  ? 0
+                  : std::min(places_, std::max(kept, kGain * tick.inside + kChance));
   } else if (took > 0 &&
              (is_slower || stays || !IsStorm() || (retries && MayHaveIdleWorkers(tick, latest)))) {
-    const double span = std::max(kSpanLeast, work_took);
     const double rate = AnswerRate(std::max(span, std::min(now_ - unqueued_at_, kSpanMost))).count;
     if (places_ == 0) {
       if (!(retries ? IsWorthRetrying(tick) : is_slower || ServesLess(tick, latest, rate))) return 0;
-      Begin(tick, work_took);
+      Begin(retries ? Ground::kRetry : Ground::kSlowdown, tick, work_took);
     }
     Raise(tick, span,
-          IsPortSteady() || retries || is_slower
+          IsPortSteady() || retries || is_slower || is_guess()
               ? tick.inside + tick.queued
               : calm_.count * std::max(took, tick.inside / std::max(1.0, rate)));
   }

@@ -7,6 +7,9 @@
 //
 // A first answer that is too late for even one busy worker also shows slower work. Then all that wait need places, in a storm too.
 //
+// A slowdown that comes with a storm's traffic may show neither. If its late answers follow a pause, a service's only box
+// guesses once that the work has become slower. Requests that share a database's processor begin that way too.
+//
 // The replicas may have no room for that many. So they get at most what they answer in one such time plus 2.25 s.
 // With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
 //
@@ -20,6 +23,7 @@
 // Pure.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <limits>
 
@@ -36,19 +40,24 @@ class CalmPlaces {
   // 0: the service has not become slower.
   double places() const { return places_; }
   // Returns whether the places have risen before any refusal, and the answers that show the effect are not due yet.
-  bool is_unproven() const { return places_ > 0 && !is_retry_ && now_ < proven_at_; }
+  bool is_unproven() const { return places_ > 0 && !is_retry() && now_ < proven_at_; }
+  // Returns whether the places rest on a guess. The answers may then have waited, although nothing queues.
+  bool is_guess() const { return places_ > 0 && ground_ == Ground::kGuess; }
   // AnswerTimes::Useful a second in calm, also of the traffic that only published ports have seen.
   double calm_useful() const { return calm_.Useful(); }
 
  private:
+  enum class Ground : std::uint8_t { kSlowdown, kGuess, kRetry };  // of the places
   struct Look {
     double at = 0;
     AnswerTimes answers{};
   };
   static constexpr double kUnbounded = std::numeric_limits<double>::infinity();
 
+  bool is_retry() const { return ground_ == Ground::kRetry; }
   void Count(double seconds, const LimitTick& tick);
   void WatchWork(const LimitTick& tick, const AnswerTimes& latest);
+  void WatchPauses(double seconds, const LimitTick& tick, const AnswerTimes& latest);
   // Returns the answers a second in the last `seconds`. Two waves of answers that far apart never both count.
   AnswerTimes AnswerRate(double seconds) const;
   double WorkRate(double seconds, const LimitTick& tick) const {
@@ -60,7 +69,10 @@ class CalmPlaces {
   bool ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const;
   bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const;
   bool IsWorthRetrying(const LimitTick& tick) const;
-  void Begin(const LimitTick& tick, double work_took);
+  bool IsWorthGuessing(const LimitTick& tick, double stretch, double work_took) const;
+  void Begin(Ground ground, const LimitTick& tick, double work_took);
+  // Returns the seconds that the places may make an answer take, if the replicas have no room.
+  double TookMost() const;
   // `span`: the time of an answer. `needed`: the places that the usual traffic fills.
   void Raise(const LimitTick& tick, double span, double needed);
   // These compare the present with the time when the places began.
@@ -83,11 +95,14 @@ class CalmPlaces {
   double port_share_ = 0;     // a mean of LimitTick::calm_share
 
   bool is_slower_ = false;  // Since the answers were last timely, one has been too late for any waiting.
+  double unworked_ = 0;     // the time with requests inside that no answer's normal time explains
+  bool has_paused_ = false, has_guessed_ = false;  // since the box was last idle, or timely
   double places_ = 0;
   double tried_ = 0, proven_at_ = 0;          // the places of the last rise, and when answers show its effect
   double first_took_ = 0, first_inside_ = 0;  // when the places began
-  bool is_retry_ = false;
-  double retry_at_ = 0, retry_pause_ = 0;
+  double began_at_ = 0, answered_ = 0;        // and the work that was answered since
+  Ground ground_ = Ground::kSlowdown;
+  double guess_at_ = 0, retry_at_ = 0, retry_pause_ = 0;
   double reached_ =
       kUnbounded;  // answers a second when more places last only cost time; it rises with its age
 };

@@ -196,15 +196,15 @@ TEST(CalmPlaces, ASlowdownThatLooksLikeAStormIsFoundByTrying) {
     Slowdown slowdown;
     double served_least;
   };
-  const Row rows[] = {{"a port, steady traffic", 1, 0.45, {0.1, 2.2, 5}, 0.8},
-                      {"a port, three times the traffic", 1, 0.45, {0.1, 1.2, 15}, 0.85},
-                      {"a port, five times the traffic", 1, 0.45, {0.1, 1.2, 25}, 0.8},
+  const Row rows[] = {{"a port, steady traffic", 1, 0.45, {0.1, 2.2, 5}, 0.95},
+                      {"a port, three times the traffic", 1, 0.45, {0.1, 1.2, 15}, 0.95},
+                      {"a port, five times the traffic", 1, 0.45, {0.1, 1.2, 25}, 0.93},
                       {"a port, three boxes", 3, 0.3, {0.1, 1.2, 25}, 0.8},
-                      {"a port, quick pages", 1, 0.25, {0.2, 0.6, 50}, 0.8},
-                      {"a route, five times the traffic", 1, 0, {0.4, 1.2, 25}, 0.7},
-                      {"a route, quick pages", 1, 0, {0.2, 0.6, 50}, 0.75},
+                      {"a port, quick pages", 1, 0.25, {0.2, 0.6, 50}, 0.9},
+                      {"a route, five times the traffic", 1, 0, {0.4, 1.2, 25}, 0.95},
+                      {"a route, quick pages", 1, 0, {0.2, 0.6, 50}, 0.95},
                       {"a route, quick pages, three boxes", 3, 0, {0.2, 0.6, 50}, 0.7},
-                      {"a route, much slower pages", 1, 0, {0.2, 1.5, 25}, 0.8}};
+                      {"a route, much slower pages", 1, 0, {0.2, 1.5, 25}, 0.95}};
   for (const auto& [what, boxes, timed, slowdown, served_least] : rows) {
     double whole = 0, visits = 0;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -222,12 +222,143 @@ TEST(CalmPlaces, ASlowdownThatLooksLikeAStormIsFoundByTrying) {
       site.visitors = slowdown.visitors;
       const ModelledSite::Seen seen = site.Run(45);
       site.visitors = 0;
-      whole += seen.whole + site.Run(site.patience).whole;
+      const double served = seen.whole + site.Run(site.patience).whole;
+      if (boxes == 1) EXPECT_GT(served, 0.7 * seen.visits) << what << ": refusals go on, seed " << seed;
+      whole += served;
       visits += seen.visits;
     }
     fmt::print("{}: {:.0f} % served\n", what, 100 * whole / visits);
     EXPECT_GT(whole, served_least * visits) << what;
   }
+}
+
+// Their answers come in waves, and the assets of a wave must not be taken for further pages.
+TEST(CalmPlaces, ASlowdownOfPagesWithEqualTimesAndManyAssetsIsServedAtOnce) {
+  for (const bool is_port : {false, true}) {
+    int runs = 0;
+    for (const Slowdown& slowdown : {Slowdown{0.2, 1.5, 30}, {0.05, 1.2, 25}}) {
+      for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+        ModelledSite site(seed);
+        site.spread = 0.01;
+        site.asset.kind = "2f";
+        site.assets = 5;
+        (is_port ? OverflowAfter : SlowDown)({slowdown.before, slowdown.after, slowdown.visitors / 5}, site);
+        site.visitors = slowdown.visitors;
+        if (site.Run(20).Refused() > 0) ++runs;
+      }
+    }
+    EXPECT_LE(runs, 5) << (is_port ? "port" : "route");
+  }
+}
+
+// Without refusals, a port lets its connections pass again after 5 to 10 s.
+TEST(CalmPlaces, APortMayOverflowAgainAndAgainInOneSlowdown) {
+  for (const double pause : {5, 120}) {
+    for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+      ModelledSite site(seed);
+      OverflowAfter({0.2, 1.5, 6}, site);
+      for (int overflow = 1; overflow <= 3; ++overflow) {
+        site.visitors = 25;
+        SCOPED_TRACE(fmt::format("overflow {}, {} s, seed {}", overflow, pause, seed));
+        ModelledSite::Seen seen = site.Run(10);
+        EXPECT_LE(seen.Refused(), 15);
+        if (overflow > 1 && pause < 10) EXPECT_LT(seen.Quantile(0.9), 2.5);
+        site.visitors = 0;
+        site.Run(pause);
+      }
+    }
+  }
+}
+
+TEST(CalmPlaces, AStormThatBeginsWithAPauseLosesLittleToTheGuess) {
+  struct Row {
+    const char* why;
+    int workers;
+    double seconds, factor, patience;
+    void (*pause)(ModelledSite&);
+    double served_least;
+  };
+  const auto overflow = [](ModelledSite& site) {
+    site.visitors = 0;
+    site.Run(300);
+    site.RestartAgents();
+    site.timed_page = site.timed_usual = site.page.seconds;
+    site.passed_visitors = 0.3 * site.Capacity();
+    site.Bypass(16);
+  };
+  const Row rows[] = {{"a database's processor is shared", 1, 0.2, 5, 5,
+                       [](ModelledSite& site) { site.computes = site.computes_elsewhere = true; }, 0.85},
+                      {"a lock", 4, 0.2, 5, 2, [](ModelledSite& site) { site.Stall(1.5); }, 0.85},
+                      {"a port has let pages pass", 4, 0.2, 5, 2, overflow, 0.85},
+                      {"the places hold the whole queue", 1, 0.05, 1.5, 2, overflow, 0.75}};
+  for (const Row& row : rows) {
+    double served = 0;
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+      ModelledSite site(seed);
+      site.workers = row.workers;
+      site.page.seconds = row.seconds;
+      site.spread = 0.3;
+      site.patience = row.patience;
+      site.visitors = 0.3 * site.Capacity();
+      site.Run(30);
+      row.pause(site);
+      site.visitors = row.factor * site.Capacity();
+      site.Run(5);
+      served += site.Run(35).whole / (35 * site.Capacity() * 20);
+    }
+    fmt::print("{}: {:.0f} % served\n", row.why, 100 * served);
+    EXPECT_GT(served, row.served_least) << row.why;
+  }
+}
+
+// A guess would keep the queue long for seconds.
+TEST(CalmPlaces, NoGuessDelaysTheRefusalsOfAStormThatFollowsASlowdownOrAWrongGuess) {
+  const std::pair<const char*, void (*)(ModelledSite&)> pasts[] = {
+      {"a slowdown with the usual traffic",
+       [](ModelledSite& site) {
+         site.page.seconds = 1.5;
+         site.Run(60);
+       }},
+      {"a storm on a shared processor", [](ModelledSite& site) {
+         site.computes = site.computes_elsewhere = true;
+         site.workers = 1;
+         site.visitors = 25;
+         site.Run(15);
+         site.visitors = 1;
+         site.Run(60);
+       }}};
+  for (const auto& [what, happen] : pasts) {
+    double seconds = 0;
+    for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+      ModelledSite site(seed);
+      site.workers = 20;
+      site.visitors = 6;
+      site.Run(30);
+      happen(site);
+      site.visitors = 5 * site.Capacity();
+      while (site.Run(0.1).Refused() == 0) seconds += 0.1 / kSlowdownSeeds;
+    }
+    fmt::print("{}: refused after {:.1f} s\n", what, seconds);
+    EXPECT_LT(seconds, 2.5) << what;
+  }
+}
+
+TEST(CalmPlaces, AGuessThatWasRightDoesNotSpoilALaterStorm) {
+  double served = 0;
+  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+    ModelledSite site(seed);
+    site.spread = 0.3;
+    site.asset.kind = "2f";
+    site.assets = 3;
+    SlowDown({0.2, 1.5, 6}, site);
+    site.workers = 60;
+    site.visitors = 25;
+    site.Run(60);
+    const double capacity = site.Capacity() / site.slowed;
+    site.visitors = 5 * capacity;
+    served += site.Run(15).whole / (15 * capacity * kSlowdownSeeds);
+  }
+  EXPECT_GT(served, 0.75);
 }
 
 // A box that misses the slowdown keeps a low limit, and the doors then send it most requests.

@@ -58,9 +58,10 @@ class ModelledSite {
   Path page{"1", 0.2};
   Path asset{"2", 0.001, false};
   int assets = 0;
-  bool computes = false;   // The workers are processors, which all requests inside take in turns.
-  bool is_unfair = false;  // A free worker takes any waiting request, and often the newest.
-  Path other_page{};       // takes the place of this share of the pages
+  bool computes = false;            // The workers are processors, which all requests inside take in turns.
+  bool computes_elsewhere = false;  // They are those of a database, so the door does not see their use.
+  bool is_unfair = false;           // A free worker takes any waiting request, and often the newest.
+  Path other_page{};                // takes the place of this share of the pages
   double other_share = 0;
   double spread = 0;                       // Times that are not exponential vary by up to this share.
   double slowed = 1;                       // Work that begins now takes this many times as long.
@@ -253,7 +254,7 @@ class ModelledSite {
     if (request.left == 0) request.left = slowed * TimeOf(request.path);
     const bool takes_turns = computes && request.path.needs_worker;
     const double turn = takes_turns ? std::min(request.left, 0.01) : request.left;
-    if (takes_turns) cpu_seconds_ += turn;
+    if (takes_turns && !computes_elsewhere) cpu_seconds_ += turn;
     request.left -= turn;
     At(now + turn, [this, request] {
       busy_ -= request.path.needs_worker;

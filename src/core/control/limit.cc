@@ -134,6 +134,7 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   // The first few answers may be those of requests that came before the crowd.
   if (tick.answers.Weight(tick.usual) > 0.5)
     keeps_up_ = answers.Weight(tick.usual) > 3 && round_.inside_seconds <= kGain * answers.normal;
+  if (now - answered_at_ > kTimely * usual) keeps_up_ = false;  // Those of the last rise are overdue.
   const bool can_take_all = keeps_up_ || asked <= kUnhindered * tick.inside;
   const bool is_too_slow = can_take_all ? tick.usual >= last_moment / kGrowth
                                         : tick.usual >= last_moment && !tick.shares_processor;

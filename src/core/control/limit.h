@@ -43,6 +43,7 @@ class ConcurrencyLimit {
   std::uint32_t limit() const;
   // Returns whether the limit may still rise soon, in which case a queue does not mean overload.
   bool open() const { return phase_ != Phase::kSteering || calm_places_.is_unproven(); }
+  bool is_guess() const { return calm_places_.is_guess(); }
 
  private:
   enum class Phase : std::uint8_t {

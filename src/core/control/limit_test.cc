@@ -143,6 +143,60 @@ TEST(ConcurrencyLimit, EachPageMayHaveAPathOfItsOwn) {
   EXPECT_LT(seen.Quantile(0.9), 1.5);
 }
 
+// Long polls are new kinds that stay too, and they would get places of their own.
+TEST(ConcurrencyLimit, SlowPagesWithPathsOfTheirOwnDoNotEscapeIt) {
+  for (const ModelledApp& app : {ModelledApp{"two workers", 2, 0.45}, {"four workers", 4, 0.7}}) {
+    for (const bool computes : {false, true}) {
+      for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        ModelledSite site(seed);
+        Become(site, app);
+        site.each_page_is_new = true;
+        site.computes = site.computes_elsewhere = computes;
+        site.spread = 0.3;
+        site.visitors = 0.3 * site.Capacity();
+        site.Run(30);
+        site.visitors = 5 * site.Capacity();
+        site.Run(5);
+        EXPECT_GT(ServedOf(site, 35), 0.8)
+            << fmt::format("{}, computes {}, seed {}", app.why, computes, seed);
+      }
+    }
+  }
+}
+
+TEST(ConcurrencyLimit, PagesWithPathsOfTheirOwnMayAllWaitBehindAPortsBacklog) {
+  for (std::uint64_t seed = 1; seed <= 16; ++seed) {
+    ModelledSite site(seed);
+    Become(site, {"", 4, 0.7, false, 5});
+    site.asset.kind += kAssetMark;
+    site.spread = 0.02;
+    site.each_page_is_new = true;
+    site.Run(30);
+    site.timed_usual = site.page.seconds;
+    site.passed_visitors = 1.5;
+    site.ports = 3;
+    site.Bypass(20);
+    site.visitors = 28.5;
+    site.Run(5);
+    EXPECT_GT(ServedOf(site, 20), 0.6) << "seed " << seed;
+  }
+}
+
+TEST(ConcurrencyLimit, LongPollsMayHavePathsOfTheirOwnOnAQuietSiteWithManyPages) {
+  ModelledSite site;
+  Become(site, {"", 8, 0.3});
+  site.each_page_is_new = true;
+  site.visitors = 2;
+  site.Run(30);
+  site.visitors = 0.5;
+  double refused = 0;
+  for (int poll = 0; poll < 240; ++poll) {
+    site.Come({fmt::format("poll{}", poll), 10, false}, 1);
+    refused += site.Run(0.25).Refused();
+  }
+  EXPECT_EQ(refused, 0);
+}
+
 TEST(ConcurrencyLimit, ChangesOfTheAppAreFollowedWithinAStorm) {
   for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
     ModelledSite site(seed);

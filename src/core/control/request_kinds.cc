@@ -197,6 +197,12 @@ double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
   return std::clamp(3 * usual(), kPresumedAfter, ToSeconds(kQueueDeadline) - kSeenWithin);
 }
 
+// Where each page has a path of its own, a late page is the only request of a new kind.
+double RequestKinds::LonePresumedAfter() const {
+  const double took = latest_work_.count > 0.1 ? latest_work_.took / latest_work_.count : 0;
+  return took > kTimely * usual() ? kLate * took : 0;
+}
+
 void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double presumed_after,
                               Kind& kind) const {
   const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
@@ -381,6 +387,8 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   if (MayHoldUpOthers(tick)) held_up_at_ = now;
   EstimateInside(now, tick);
   const double presumed_after = PresumedAfter(now, tick);
+  latest_work_.Scale(std::exp(-seconds / kFlowMemory));
+  const double lone_presumed_after = std::max(presumed_after, LonePresumedAfter());
   quick_at_work_ = AreQuickKindsAtWork();
   FindFilesThatKeepPagesOut(now);
 
@@ -391,16 +399,19 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     const auto found = tick.kinds.find(name);
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
     const AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
+    if (!IsQuick(kind)) latest_work_.Add(answers);
     if (tick.SharesProcessor()) kind.unhindered = 0;
     if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
     RestoreNormal(seconds, answers, kind);
-    ChooseRole(now, answers, presumed_after, kind);
+    ChooseRole(now, answers, measured.open < kQuietInside ? lone_presumed_after : presumed_after, kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);
 
     const AnswerTimes work = WorkAmong(answers, measured, kind);
     share.answers.Add(work);
     if (work.count > 0) normal_squares += work.normal * work.normal / work.count;
     if (kind.role == Role::kWork || kind.IsMostlyWork(now)) slowest = std::max(slowest, kind.normal);
+    // Where each page has a path of its own, a queue of new kinds pushes the known ones out.
+    if (kind.role == Role::kWork && kind.learned == 0 && measured.open > 0) slowest = kPromptSeconds;
     if (kind.stalled) queued_at_ = now;  // Its requests are refused instead.
     AddOpenRequests(now, name, measured, kind, share);
     // The queue behind a new kind that may be about to get places is no backlog.

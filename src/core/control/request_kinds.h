@@ -90,7 +90,7 @@ struct KindsShare {
 
 class RequestKinds {
  public:
-  // `has_refused`: as in LimitTick.
+  // `has_refused`: as in LimitTick, or the limit has let a storm in on a guess.
   KindsShare Step(Time now, const KindsTick& tick, bool has_refused = false);
 
   // Returns the normal time of the service's work in seconds: the mean over its kinds, weighted by the time spent on each.
@@ -167,6 +167,8 @@ class RequestKinds {
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
   double PresumedAfter(double now, const KindsTick& tick) const;
+  // The same for a kind with only a few requests, or 0 if it needs no longer.
+  double LonePresumedAfter() const;
   AnswerTimes WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const;
   void AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
                        KindsShare& share) const;
@@ -179,9 +181,10 @@ class RequestKinds {
   std::map<std::string, Kind> kinds_;
   // Decaying sums over answers, of the normal time and of its square.
   double normal_sum_ = 0, normal_squares_ = 0;
-  double pace_ = 0;     // answers a second
-  double busy_ = 0;     // the normal times of a second's answers
-  double stretch_ = 1;  // of the last look with answers
+  AnswerTimes latest_work_;  // the prompt answers of about the last 2 s, without those of quick kinds
+  double pace_ = 0;          // answers a second
+  double busy_ = 0;          // the normal times of a second's answers
+  double stretch_ = 1;       // of the last look with answers
   double inside_before_ = 0;
   double sharing_ = 0;  // the most requests inside while the replicas computed, since they were last idle
   OpenLevels unnamed_;  // the requests inside that came while the service was plain

@@ -42,7 +42,7 @@ QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open, D
 ServiceLimits ServiceLimiter::Step(Time now, const KindsTick& tick,
                                    std::span<const ReplicaRequests> replicas) {
   if (room_.room() < kRoomAtFirst) echo_ends_ = now + kOverloadEcho;
-  ServiceLimits limits{.share = kinds_.Step(now, tick, now < echo_ends_)};
+  ServiceLimits limits{.share = kinds_.Step(now, tick, now < echo_ends_ || limit_.is_guess())};
   KindsShare& share = limits.share;
   LimitTick work = WorkOf(tick, share, kinds_.usual());
   work.refuses = room_.room() < kRoomAtFirst;
