@@ -65,7 +65,8 @@ _POSTGRES = {"image": f"{REGISTRY}/postgres:15", "command": ["postgres", "-c", "
 GUNICORN = Site({"web": _nginx_and_gunicorn("--workers 4"), "db": _POSTGRES}, "Blue teapot", capacity=4 / 0.2,
                 lock=("psql", "-U", "postgres", "-c", "BEGIN; LOCK products; SELECT pg_sleep({seconds}); COMMIT"))
 
-BLOG = dataclasses.replace(GUNICORN, page="/articles/{word}", capacity=4 / 0.7).with_keys("web", {"environment": {"PAGE_S": "0.7"}})
+BLOG = dataclasses.replace(GUNICORN, page="/articles/{word}", capacity=4 / 0.7).with_keys(
+    "web", {"environment": {"PAGE_S": "0.7"}})
 
 SPLIT = (GUNICORN.with_keys("web", {**_nginx("split.conf"), "depends_on": ["app"]})
          .with_keys("app", {**_app("gunicorn:20", _gunicorn("--workers 4")), "expose": [8000]}))

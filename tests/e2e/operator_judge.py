@@ -42,7 +42,8 @@ class Judge:
         """Services that are rightly not healthy: another service must load their volume's dump, and does not run."""
         running = {writer.service.name for writer in self.writers.live()}
         volumes = {volume for each in self.asked.services().values() if each.name not in running for volume in volumes_of(each)}
-        return {row["service"] for row in rows for volume in volumes if row["error"].startswith(f"its volume {volume} waits until")}
+        return {row["service"] for row in rows for volume in volumes
+                if row["error"].startswith(f"its volume {volume} waits until")}
 
     def check_view(self, writer, mount, place):
         """A backup may restart the replica of a place that is not settled. Its successor is then judged."""
@@ -79,7 +80,8 @@ class Judge:
         if words := boxes_differ(status, self.site):
             return Violation("status-of-boxes-differs", words)
         blocked = self.blocked(box.get("/v1/replicas") or [])
-        if words := services_differ(status, self.asked, [each for each in self.writers.live() if each.service.name not in blocked]):
+        writers = [each for each in self.writers.live() if each.service.name not in blocked]
+        if words := services_differ(status, self.asked, writers):
             return Violation("status-of-services-differs", words)
         if bool(status["down"]) != self.was_down:
             done = self.site.command(box, "status", "--check")

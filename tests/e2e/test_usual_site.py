@@ -114,7 +114,7 @@ class Routes(HashedSite):
         self.cluster.wait(lambda: sum("id" in row for row in self.requests()) == 605, PATIENCE, "all are logged", every=0.3)
         first.kill_agent()
         # From 3.0 on, HAProxy notices that the agent has gone only by losing a line to it (haproxy/haproxy#3153).
-        if not subprocess.run(["haproxy", "-v"], capture_output=True, text=True, check=True).stdout.startswith("HAProxy version 2."):
+        if not subprocess.check_output(["haproxy", "-v"], text=True).startswith("HAProxy version 2."):
             curl(first, "/")
             time.sleep(0.5)
         curl(first, "/unseen")
