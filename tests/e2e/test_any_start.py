@@ -4,6 +4,7 @@ import fcntl
 import os
 import pathlib
 import pty
+import select
 import shutil
 import signal
 import struct
@@ -210,7 +211,10 @@ class Removal(BoxCase):
         asked = subprocess.run(["setsid", "-cw", self.cluster.binary, "--data", self.node.data, "nodes", "rm", lost.name],
                                stdin=terminal, stdout=terminal, stderr=terminal, timeout=PATIENCE)
         self.assertEqual(asked.returncode, 1)
-        self.assertRegex(keyboard.read(4096).decode(), r"(?s)test_data.*Go on\?")
+        shown = b""  # a terminal may hand over the echo before the rest
+        while b"Go on?" not in shown and select.select([keyboard], [], [], PATIENCE)[0]:
+            shown += keyboard.read(4096)
+        self.assertRegex(shown.decode(), r"(?s)test_data.*Go on\?")
         advice = self.node.cli("nodes", "rm", lost.name).partition("the homeostat commands: ")[2].split("; ")
         meant = {"SERVICE": "app", "NAME": "test_data", "FILE": str(self.folder / "data.tar")}
         shell("tar", "-C", f"{lost.data}/volumes/test_data", "-cf", meant["FILE"], ".")
