@@ -31,7 +31,10 @@ constexpr double kWaveEarliest = 0.6;  // of the time of the wave before
 bool MayRetryStay(const LimitTick& tick) { return tick.boxes == 1 || tick.is_bypassed; }
 
 // Returns whether neither other boxes nor a busy processor can explain late answers.
-bool IsAloneAndIdle(const LimitTick& tick) { return tick.boxes == 1 && !tick.shares_processor; }
+// An overflow begins within the second in which the use of the processor is first measured, so there any use counts.
+bool IsAloneAndIdle(const LimitTick& tick) {
+  return tick.boxes == 1 && !tick.shares_processor && !(tick.is_bypassed && tick.computes);
+}
 
 // Returns the answers of work. In AnswerTimes::Weight, the assets of a quick page add up to a further one.
 double PagesOf(const LimitTick& tick) {
