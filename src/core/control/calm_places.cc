@@ -31,7 +31,7 @@ constexpr double kWaveEarliest = 0.6;  // of the time of the wave before
 bool MayRetryStay(const LimitTick& tick) { return tick.boxes == 1 || tick.is_bypassed; }
 
 // Returns whether neither other boxes nor a busy processor can explain late answers.
-// An overflow begins within the second in which the use of the processor is first measured, so there any use counts.
+// Behind a port any use of the processor counts, since a wrong guess adds to the pages that the port has let pass.
 bool IsAloneAndIdle(const LimitTick& tick) {
   return tick.boxes == 1 && !tick.shares_processor && !(tick.is_bypassed && tick.computes);
 }

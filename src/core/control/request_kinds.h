@@ -167,7 +167,7 @@ class RequestKinds {
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
   double PresumedAfter(double now, const KindsTick& tick) const;
-  // The same for a kind with only a few requests, or 0 if it needs no longer.
+  // Returns the least such time for a kind with only a few requests. It is 0 while work is answered in time.
   double LonePresumedAfter() const;
   AnswerTimes WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const;
   void AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
