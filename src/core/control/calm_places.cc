@@ -31,10 +31,7 @@ constexpr double kWaveEarliest = 0.6;  // of the time of the wave before
 bool MayRetryStay(const LimitTick& tick) { return tick.boxes == 1 || tick.is_bypassed; }
 
 // Returns whether neither other boxes nor a busy processor can explain late answers.
-// Behind a port any use of the processor counts, since a wrong guess adds to the pages that the port has let pass.
-bool IsAloneAndIdle(const LimitTick& tick) {
-  return tick.boxes == 1 && !tick.shares_processor && !(tick.is_bypassed && tick.computes);
-}
+bool IsAloneAndIdle(const LimitTick& tick) { return tick.boxes == 1 && !tick.shares_processor; }
 
 // Returns the answers of work. In AnswerTimes::Weight, the assets of a quick page add up to a further one.
 double PagesOf(const LimitTick& tick) {
