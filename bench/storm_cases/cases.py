@@ -7,7 +7,7 @@ from typing import Callable
 
 from storm_cases.crowd import Crowd
 from storm_cases.run import Run
-from storm_cases.sites import BLOG, GUNICORN, NODE, SCALED, SPLIT, STATIC, WORDPRESS, Site
+from storm_cases.sites import BLOG, GUNICORN, NODE, PAGES, SCALED, SPLIT, STATIC, WORDPRESS, Site
 from storm_cases.stage import PROXY, PUBLISHED_PORT, QUIET_HOST, closed_loop_rate, route
 
 LOCK_S = 15
@@ -162,6 +162,8 @@ CASES = {
     "gunicorn": Case(GUNICORN, storm),
     "blog": Case(BLOG, storm),
     "ports-blog": behind_ports(BLOG),
+    "pages": Case(PAGES, storm),
+    "ports-pages": behind_ports(PAGES),
     "split": Case(SPLIT, storm),
     "wordpress": Case(WORDPRESS, storm),
     "node": Case(NODE, storm),
@@ -172,6 +174,8 @@ CASES = {
     "ports-viral": behind_ports(WORDPRESS, viral),
     "door-cpu": Case(STATIC, door_cpu),
     "lock": Case(GUNICORN, locked_database, ()),
+    "lock-pages": Case(PAGES, locked_database, ()),
+    "lock-blog": Case(BLOG, locked_database, ()),
     "lock-wordpress": Case(WORDPRESS, locked_database, ()),
     "scale": Case(SCALED, scale, (5,)),
     "quiet": Case(GUNICORN.with_keys("quiet", {**GUNICORN.services["web"], **route(QUIET_HOST)}), quiet_neighbour, (5,)),

@@ -17,7 +17,7 @@ Visitors arrive at random, RATE a second, whether or not earlier ones were serve
   --from IP            the first visitor's loopback address (127.128.0.1)
   --addresses N        how many addresses the visitors have; 1 is a single client (1000000)
   --proxy IP           all connect from this loopback address, and name their own in X-Forwarded-For
-  --page PATH          {n} stands for the visitor's number, and {word} for a word of its own (/)
+  --page PATH          {n} stands for the visitor's number, {word} for a word of its own, {letter} for one of 26 (/)
   --marker TEXT        what the page must contain
   --header LINE        one more header for the page; repeatable
   --asset PATH:BYTES   is loaded after the page, and must have this length; repeatable

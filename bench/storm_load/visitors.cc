@@ -63,6 +63,8 @@ void Visitors::LoadPage(Visitor& visitor) {
     for (char& digit : word) digit = static_cast<char>(digit - '0' + 'a');
     path.replace(place, 6, word);
   }
+  if (const std::size_t place = path.find("{letter}"); place != std::string::npos)
+    path.replace(place, 8, 1, static_cast<char>('a' + visitor.number % 26));
   visitor.connections.front().Get(path, options.page_headers, [this, &visitor](const Answer& answer) {
     const Outcome outcome = answer.Judge(200, answer.body.contains(run_.options.marker));
     if (outcome != &Second::served) return EndAttempt(visitor, outcome);
