@@ -69,6 +69,8 @@ class ModelledSite {
   double passed_visitors = 0;              // a second, before that port overflowed
   std::uint64_t ports = 1;                 // the boxes at which it overflows
   bool each_page_is_new = false;
+  std::uint64_t paths = 1;  // among which visitors choose their page
+  double unequal = 0;       // The times of those pages differ by up to this share.
   double door_share = 1;  // of the visitors, who come through the door of a replica's box
   double visitors = 0;    // a second
   double patience = 5;
@@ -131,6 +133,7 @@ class ModelledSite {
         now = std::exchange(next, next + Draw(1 / visitors));
         Path path = other_share > 0 && random_.Unit() < other_share ? other_page : page;
         if (each_page_is_new) path.kind = std::to_string(10 + visits_.size());
+        if (paths > 1) ChoosePage(path);
         ++seen_.visits;
         if (passed_visitors > 0) HandOver();
         Ask({path, NewVisit(1 + assets, true)});
@@ -176,6 +179,11 @@ class ModelledSite {
   double TimeOf(const Path& path) {
     if (path.random) return Draw(path.seconds);
     return path.seconds * (spread > 0 ? 1 + spread * (2 * random_.Unit() - 1) : 1);
+  }
+  void ChoosePage(Path& path) {
+    const std::uint64_t number = random_.Below(paths);
+    path.kind = std::to_string(10 + number);
+    path.seconds *= 1 + unequal * (static_cast<double>(number % 5) / 2 - 1);
   }
   void At(double at, std::function<void()> event) { events_.emplace(at, std::move(event)); }
   std::size_t NewVisit(int requests, bool with_page) {

@@ -15,6 +15,8 @@ inline constexpr double kTimely = 1.5;            // Up to this stretch, answers
 inline constexpr double kLate = 3;
 // So many boxes may share a single worker, such as that of a small database. More boxes are taken to have more workers.
 inline constexpr double kBoxesCounted = 3;
+// With no more requests than this inside, an answer has hardly waited.
+inline constexpr double kQuietInside = 4;
 inline constexpr double kCalmMemory = 60, kUnnoticed = 0.005;  // seconds
 
 // Sums over some answers. Times are in seconds.

@@ -21,6 +21,7 @@ constexpr double kOverdueTimes = 10;
 constexpr double kPresumedAfter = 1.5;
 constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with its load, once a second.
 constexpr double kNewCrowd = 16;  // So many requests of a new kind may be long polls that connect at once.
+constexpr double kScatteredShare = 1.0 / 3;
 constexpr double kRefutingAnswers = 20;
 constexpr double kUsualMemory = 60;
 constexpr double kFormerMemory = 600;
@@ -83,6 +84,7 @@ double RequestKinds::GuessNormal(const Kind& kind, bool is_asset) const {
   // An asset may have waited behind pages.
   if (is_asset && usual() >= kQuickSeconds) return std::min(first, kQuickShare * kQuickShare * usual());
   // New paths in an overload must not raise the limit.
+  if (kind.is_scattered && usual() >= kQuickSeconds) return std::min(first, usual());
   return first_work_at_ < kind.first_at ? std::min(first / std::max(1.0, stretch_), usual()) : first;
 }
 
@@ -91,7 +93,8 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
   const double mean = answers.took / answers.count;
   if (kind.learned == 0) {
     kind.first_at = now;
-    if (now - std::exchange(held_up_at_, now) > mean / 2 && first_work_at_ < now) kind.unhindered = mean;
+    if (now - std::exchange(held_up_at_, now) > mean / 2 && first_work_at_ < now && !kind.is_scattered)
+      kind.unhindered = mean;
   }
   // Requests that waited for the first ones take twice as long. Later ones that are as quick in a crowd show room for it.
   const bool is_first = now - kind.first_at <= (kind.unhindered > 0 ? 0.8 * kind.unhindered : 1);
@@ -101,7 +104,9 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
     kind.learned = std::max(kind.learned, kGuessed);
   }
   // Until then, what a queue has let in may have waited inside. A quick first answer may have been quick by chance.
-  if (kind.unhindered > kStuckAfter && now - mean - queued_at_ < kStuckAfter) {
+  const bool was_let_in = kind.unhindered > kStuckAfter && now - mean - queued_at_ < kStuckAfter;
+  if (was_let_in || (kind.is_scattered && kind.learned < kLearnedMax && usual() >= kQuickSeconds &&
+                     whole_.WasHeldUp(mean))) {
     waiting = true;
     quiet = false;
   }
@@ -180,6 +185,11 @@ double RequestKinds::Kind::Stayed(double now, double seconds) const {
   return levels.Standing(now, seconds) - flowing;
 }
 
+double RequestKinds::Kind::Stuck(double now) const {
+  const double wait = std::max(kStuckAfter, kStalledTimes * normal);
+  return learned > 0 ? std::clamp(Stayed(now, wait), 0.0, kPresumedMax) : 0;
+}
+
 // Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
 double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
   double stalled = 0, inside = 0;
@@ -197,14 +207,9 @@ double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
   return std::clamp(3 * usual(), kPresumedAfter, ToSeconds(kQueueDeadline) - kSeenWithin);
 }
 
-// Where each page has a path of its own, a late page is the only request of a new kind.
-double RequestKinds::LonePresumedAfter() const {
-  const double took = latest_work_.count > 0.1 ? latest_work_.took / latest_work_.count : 0;
-  return took > kTimely * usual() ? kLate * took : 0;
-}
-
 void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double presumed_after,
                               Kind& kind) const {
+  if (kind.is_scattered) presumed_after = std::max(presumed_after, whole_.late_page_takes());
   const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
   const bool is_overtaken = stays && prompt.took < prompt.count * kPromptSeconds / 4;
   // Not every app serves its backlog in order.
@@ -219,6 +224,8 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
       const bool late_again = stays && now - queued_at_ > kStaysAfter && now - kind.late_at > kStaysAfter &&
                               now - kind.late_at < 60;
       if (hardly_answered || is_overtaken || late_again) kind.role = Role::kHolds;
+      kind.is_doubted =
+          hardly_answered && kind.is_scattered && usual() >= kQuickSeconds && whole_.HasNewPages();
       break;
     }
     case Role::kHolds:
@@ -227,11 +234,15 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
     case Role::kLasts:
       break;
   }
+  // In an overload, a request that seems to stay may be waiting in the queue.
+  const bool was_passed = has_refused_ ? kind.late_at == now && whole_.unserved() < kPromptSeconds
+                                       : kind.levels.Standing(now, whole_.unserved() + kPresumedAfter) > 0;
+  kind.is_doubted = kind.is_doubted && !was_passed;
   const bool is_refuted =
       kind.refuting >= kRefutingAnswers && (kind.role == Role::kHolds || now - kind.late_at > kOpenMemory);
-  if (is_refuted) {
+  if (is_refuted || (kind.is_doubted && prompt.count > 0)) {
     kind.role = Role::kWork;
-    kind.overtaken = false;
+    kind.overtaken = kind.is_doubted = false;
     kind.usual_open = 0;
   }
 }
@@ -256,11 +267,13 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
   const double pause = kStalledTimes * std::max(kind.normal, kQuickSeconds / 4);
   const double wait = std::max(kStuckAfter, pause);
   const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.failed_at});
-  const double stuck = kind.learned > 0 ? std::clamp(kind.Stayed(now, wait), 0.0, kPresumedMax) : 0;
+  const double stuck = kind.Stuck(now);
+  // A lock hangs all kinds, and they share the pace of one.
+  const double pace = (stuck < stuck_ ? stuck / stuck_ : 1) / pause;
   // Each further place then lets a request in, which the replicas must work off when the hang ends.
   const bool trickles = kind.stalled && kind.places + kQuietInside >= stuck;
-  kind.places = std::min(
-      stuck, kind.places + (silence >= wait ? seconds / pause / (trickles ? kTricklePauses : 1) : 0));
+  kind.places =
+      std::min(stuck, kind.places + (silence >= wait ? seconds * pace / (trickles ? kTricklePauses : 1) : 0));
   if (lasts) kind.places = std::max(kind.places, std::min(tick.open, UsualPlaces(kind.usual_open)));
   const double deadline = std::max(ToSeconds(kQueueDeadline), wait);
   kind.stalled = stuck > 0 && silence >= deadline && kind.levels.Standing(now, deadline) > 0 &&
@@ -323,6 +336,18 @@ void RequestKinds::EstimateInside(double now, const KindsTick& tick) {
   unnamed_.Record(now, was_plain_ ? 0 : std::max(0.0, std::round(unnamed)));
 }
 
+void RequestKinds::CompareKinds(double now, const KindsTick& tick) {
+  double work = 0;
+  stuck_ = 0;
+  for (const auto& [name, of] : tick.kinds) {
+    const Kind& kind = kinds_.at(name);
+    if (kind.role == Role::kWork || kind.is_doubted) work += of.open + of.prompt;
+    if (kind.role == Role::kWork) stuck_ += kind.Stuck(now);
+  }
+  for (const auto& [name, of] : tick.kinds)
+    kinds_.at(name).is_scattered = of.open + of.prompt < std::max(kQuietInside, kScatteredShare * work);
+}
+
 // Returns the prompt and late answers of the requests that had no place of their own, with their normal time.
 AnswerTimes RequestKinds::WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const {
   if (kind.role != Role::kWork && kind.places >= tick.open) return {};
@@ -330,7 +355,8 @@ AnswerTimes RequestKinds::WorkAmong(AnswerTimes prompt, const KindTick& tick, co
   const double late_seconds = kind.role == Role::kWork ? tick.late_seconds : 0;
   prompt.Add({.count = tick.late, .took = std::max(late_seconds, tick.late * kPromptSeconds)});
   // A new path that is late in an overload must not raise the limit.
-  const double unknown = looked_at_ - queued_at_ < 1 && usual() >= kQuickSeconds ? usual() : kPromptSeconds;
+  const bool may_have_waited = looked_at_ - queued_at_ < 1 || kind.is_scattered;
+  const double unknown = may_have_waited && usual() >= kQuickSeconds ? usual() : kPromptSeconds;
   prompt.normal = prompt.count * (kind.learned > 0 ? kind.normal : unknown);
   // A failure says nothing about the normal time, and was no more work than it took.
   const double failed_normal =
@@ -387,23 +413,26 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   if (MayHoldUpOthers(tick)) held_up_at_ = now;
   EstimateInside(now, tick);
   const double presumed_after = PresumedAfter(now, tick);
-  latest_work_.Scale(std::exp(-seconds / kFlowMemory));
-  const double lone_presumed_after = std::max(presumed_after, LonePresumedAfter());
+  CompareKinds(now, tick);
+  whole_.Pass(now, seconds, inside_before_, usual());
   quick_at_work_ = AreQuickKindsAtWork();
   FindFilesThatKeepPagesOut(now);
 
   // A plain service answers in milliseconds, so its requests that stay are no work.
   KindsShare share{.answers = {.count = tick.untimed}, .places = unnamed_.Standing(now, kStuckAfter)};
-  double normal_squares = 0, slowest = 0;
+  double normal_squares = 0, slowest = 0, doubted = 0, proven = 0;
   for (auto& [name, kind] : kinds_) {
     const auto found = tick.kinds.find(name);
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
     const AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
-    if (!IsQuick(kind)) latest_work_.Add(answers);
+    // A scanner's paths are new too, and are answered during a lock.
+    if (!IsQuick(kind) && !name.ends_with(kAssetMark) &&
+        answers.took >= kQuickShare * usual() * answers.count)
+      whole_.TakePages(answers, kind.normal, kind.learned <= 1);
     if (tick.SharesProcessor()) kind.unhindered = 0;
     if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
     RestoreNormal(seconds, answers, kind);
-    ChooseRole(now, answers, measured.open < kQuietInside ? lone_presumed_after : presumed_after, kind);
+    ChooseRole(now, answers, presumed_after, kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);
 
     const AnswerTimes work = WorkAmong(answers, measured, kind);
@@ -413,12 +442,18 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     // Where each page has a path of its own, a queue of new kinds pushes the known ones out.
     if (kind.role == Role::kWork && kind.learned == 0 && measured.open > 0) slowest = kPromptSeconds;
     if (kind.stalled) queued_at_ = now;  // Its requests are refused instead.
+    if (kind.is_doubted && kind.is_scattered) {
+      doubted += kind.places;
+      continue;
+    }
+    if (kind.role != Role::kWork && kind.is_scattered) proven += std::min(1.0, kind.places);
     AddOpenRequests(now, name, measured, kind, share);
     // The queue behind a new kind that may be about to get places is no backlog.
     if (kind.role == Role::kWork && kind.learned == 0 && measured.open >= kNewCrowd &&
         presumed_after < kOpenMemory && kind.levels.Standing(now, ToSeconds(kQueueDeadline)) == 0)
       share.quick += tick.queued;
   }
+  share.places += whole_.GrantDoubted(doubted, proven, has_refused, tick.boxes);
   if (share.answers.count > 0) {
     stretch_ = share.answers.Stretch();
     worked_at_ = now;

@@ -9,7 +9,8 @@
 //  2. Only the replicas' answers and the elapsed time decide. A kind that lasts and is answered promptly all the same
 //     keeps only its usual number of places, so no header or path escapes the limit.
 //  3. What calm has shown to be mostly work gets no places for a backlog of its own.
-//  4. At most kRequestKindsMax kinds are remembered, beside those with open requests.
+//  4. In a lock, all known kinds together get places at the pace of one.
+//  5. At most kRequestKindsMax kinds are remembered, beside those with open requests.
 //
 // Pure. It sees only counts, never single requests.
 #pragma once
@@ -24,6 +25,7 @@
 #include "core/control/limit.h"
 #include "core/control/open_levels.h"
 #include "core/control/queue_room.h"
+#include "core/control/whole_work.h"
 
 namespace hs {
 
@@ -121,7 +123,9 @@ class RequestKinds {
     double inside = 0;  // an estimate of its requests in the replicas
     double streams = 0;
     double places = 0;
-    double refuting = 0;  // prompt answers since a request last stayed
+    double refuting = 0;        // prompt answers since a request last stayed
+    bool is_scattered = false;  // It has few requests, or a small part of the open work.
+    bool is_doubted = false;    // It was presumed to last while scattered, and no page has passed it since.
     bool overtaken = false;
     bool stalled = false;
     bool kept_pages_out = false;    // in the present overload
@@ -141,18 +145,19 @@ class RequestKinds {
 
     // Returns how many requests have been open for so long, at least.
     double Stayed(double now, double seconds) const;
+    // Returns how many have been open for many normal times.
+    double Stuck(double now) const;
     // Returns whether calm has shown that nearly all its requests are work. A backlog of those looks like long polls.
     bool IsMostlyWork(double now) const;
   };
 
-  static constexpr double kQuietInside =
-      4;  // With no more requests than this inside, an answer has hardly waited.
   static constexpr double kQuickSeconds = 0.01;
   static double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
 
   void TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind);
   void AddKinds(double now, const KindsTick& tick);
   void EstimateInside(double now, const KindsTick& tick);
+  void CompareKinds(double now, const KindsTick& tick);
   AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
   bool MayHoldUpOthers(const KindsTick& tick) const;
   double GuessNormal(const Kind& kind, bool is_asset) const;
@@ -167,8 +172,6 @@ class RequestKinds {
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
   double PresumedAfter(double now, const KindsTick& tick) const;
-  // Returns the least such time for a kind with only a few requests. It is 0 while work is answered in time.
-  double LonePresumedAfter() const;
   AnswerTimes WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const;
   void AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
                        KindsShare& share) const;
@@ -181,10 +184,11 @@ class RequestKinds {
   std::map<std::string, Kind> kinds_;
   // Decaying sums over answers, of the normal time and of its square.
   double normal_sum_ = 0, normal_squares_ = 0;
-  AnswerTimes latest_work_;  // the prompt answers of about the last 2 s, without those of quick kinds
-  double pace_ = 0;          // answers a second
-  double busy_ = 0;          // the normal times of a second's answers
-  double stretch_ = 1;       // of the last look with answers
+  WholeWork whole_;
+  double stuck_ = 0;    // Kind::Stuck of all work
+  double pace_ = 0;     // answers a second
+  double busy_ = 0;     // the normal times of a second's answers
+  double stretch_ = 1;  // of the last look with answers
   double inside_before_ = 0;
   double sharing_ = 0;  // the most requests inside while the replicas computed, since they were last idle
   OpenLevels unnamed_;  // the requests inside that came while the service was plain

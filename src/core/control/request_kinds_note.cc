@@ -26,7 +26,8 @@ bool IsKindName(std::string_view name) {
 std::string RequestKinds::Text() const {
   std::string text = fmt::format("{} {:.0f} -1\n", kUsualName, usual() * 1e6);
   for (const auto& [name, kind] : kinds_) {
-    const bool lasts = kind.role == Role::kLasts || (kind.role == Role::kHolds && kind.usual_open >= 1);
+    const bool lasts = !kind.is_doubted &&
+                       (kind.role == Role::kLasts || (kind.role == Role::kHolds && kind.usual_open >= 1));
     if (!IsKindName(name) || (kind.learned < kQuietInside && !lasts)) continue;
     text += fmt::format("{} {:.0f} {:.0f}", name, kind.learned > 0 ? kind.normal * 1e6 : -1,
                         lasts ? kind.usual_open : -1);

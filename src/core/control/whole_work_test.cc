@@ -1,0 +1,163 @@
+#include "core/control/whole_work.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "core/control/door_model_test.h"
+
+namespace hs {
+namespace {
+
+constexpr std::uint64_t kEndlessPaths = 1'000'000'000;
+
+// `play` returns a share of what can be served. It runs on apps of several sizes, each with few, many and endless paths.
+void ExpectOnSitesWithManyPages(double worst_least, double mean_least, double (*play)(ModelledSite&)) {
+  constexpr std::pair<int, double> kApps[] = {{4, 0.2}, {4, 0.7}, {2, 0.45}, {8, 0.1}, {16, 0.3}};
+  constexpr std::uint64_t kSeeds = 3;
+  for (const std::uint64_t paths : {std::uint64_t{20}, std::uint64_t{200}, kEndlessPaths}) {
+    double mean = 0;
+    for (const auto& [workers, seconds] : kApps) {
+      for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+        ModelledSite site(seed);
+        site.workers = workers;
+        site.page.seconds = seconds;
+        site.spread = 0.3;
+        site.assets = 3;
+        site.asset.kind += kAssetMark;
+        site.paths = paths;
+        site.visitors = 0.3 * site.Capacity();
+        const double served = play(site);
+        EXPECT_GT(served, worst_least)
+            << fmt::format("{} paths, {} workers of {} s, seed {}", paths, workers, seconds, seed);
+        mean += served / (kSeeds * std::size(kApps));
+      }
+    }
+    EXPECT_GT(mean, mean_least) << paths << " paths";
+  }
+}
+
+double ServedOfPossible(ModelledSite& site, double seconds) {
+  const ModelledSite::Seen seen = site.Run(seconds);
+  return std::min(1.0, seen.whole / std::min(seen.visits, seconds * site.Capacity()));
+}
+
+double ServedOfStorm(ModelledSite& site) {
+  site.visitors = 5 * site.Capacity();
+  site.Run(5);
+  return ServedOfPossible(site, 20);
+}
+
+TEST(WholeWork, AStormMayAskForPagesThatCalmHasNotShown) {
+  ExpectOnSitesWithManyPages(0.85, 0.95, [](ModelledSite& site) {
+    site.Run(8);
+    return ServedOfStorm(site);
+  });
+}
+
+TEST(WholeWork, APortMayHaveTimedOnlyTheUsualPage) {
+  ExpectOnSitesWithManyPages(0.8, 0.93, [](ModelledSite& site) {
+    site.passed_visitors = std::exchange(site.visitors, 0);
+    site.Run(30);
+    site.timed_usual = site.page.seconds;
+    site.Bypass(16);
+    return ServedOfStorm(site);
+  });
+}
+
+TEST(WholeWork, ALockInAStormEndsWithItself) {
+  ExpectOnSitesWithManyPages(0.6, 0.92, [](ModelledSite& site) {
+    site.Run(30);
+    site.visitors = 5 * site.Capacity();
+    site.Run(10);
+    EXPECT_LT(site.share().places, 0.1 * site.Capacity() + 1) << "pages in the queue seem to stay";
+    site.Stall(15);
+    site.Run(18);
+    return ServedOfPossible(site, 20);
+  });
+}
+
+// The app must first work off what was let in, at 4 pages a second in the worst case.
+TEST(WholeWork, ALockInCalmLeavesLittleInsideTheAppAlsoBesideAScanner) {
+  ExpectOnSitesWithManyPages(0.7, 0.93, [](ModelledSite& site) {
+    site.Run(30);
+    site.visitors = 0.6 * site.Capacity();
+    site.Stall(15);
+    for (int second = 0; second < 21; ++second) {
+      site.Come({fmt::format("scan{}", second), 0.002, false}, 1);
+      site.Run(1);
+    }
+    return ServedOfPossible(site, 10);
+  });
+}
+
+TEST(WholeWork, KnownPagesThatAllHangGetPlacesAtThePaceOfOne) {
+  ModelledSite site;
+  site.paths = 20;
+  site.visitors = 10;
+  site.Run(60);
+  site.Stall(15);
+  site.Run(14);
+  EXPECT_LE(site.share().places, 14 / (kStalledTimes * site.page.seconds));
+}
+
+TEST(WholeWork, ARareSlowPageIsLearnedInACrowdThatIsAnsweredInTime) {
+  ModelledSite site;
+  site.workers = 100;
+  site.page.seconds = 0.1;
+  site.visitors = 150;
+  site.Run(10);
+  site.other_page = {"3", 1};
+  site.other_share = 0.004;
+  site.Run(60);
+  EXPECT_THAT(site.kinds().Exchange(site.Now(), "").value_or(""), testing::HasSubstr("\n3 1000000 "));
+}
+
+TEST(WholeWork, ALockTeachesNothingThatSpoilsALaterStorm) {
+  ExpectOnSitesWithManyPages(0.8, 0.95, [](ModelledSite& site) {
+    site.Run(8);
+    site.visitors = 0.6 * site.Capacity();
+    site.Stall(15);
+    site.Run(40);
+    EXPECT_LT(site.kinds().usual(), 1.5 * site.page.seconds);
+    return ServedOfStorm(site);
+  });
+}
+
+TEST(WholeWork, PagesMayTakeUnequalTimes) {
+  ExpectOnSitesWithManyPages(0.7, 0.92, [](ModelledSite& site) {
+    site.unequal = 0.9;
+    site.Run(30);
+    return ServedOfStorm(site);
+  });
+}
+
+// With few visitors, no page passes the polls for seconds.
+TEST(WholeWork, LongPollsWithPathsOfTheirOwnAreNotDoubtedBesideKnownPages) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    ModelledSite site(seed);
+    site.visitors = 4;
+    site.Run(30);
+    site.visitors = 0.05;
+    double refused = 0;
+    for (int poll = 0; poll < 200; ++poll) {
+      site.Come({fmt::format("poll{}", poll), 20, false}, 1);
+      refused += site.Run(0.3).Refused();
+    }
+    EXPECT_EQ(refused, 0) << "seed " << seed;
+  }
+}
+
+TEST(WholeWork, DoubtedKindsShareFewPlacesAndMoreWhereSuchPollsAreProven) {
+  WholeWork whole;
+  EXPECT_EQ(whole.GrantDoubted(3, 0, false, 1), 3);
+  EXPECT_EQ(whole.GrantDoubted(100, 0, false, 1), 8);
+  EXPECT_EQ(whole.GrantDoubted(100, 0, false, 2), 4);
+  EXPECT_EQ(whole.GrantDoubted(100, 0, true, 1), 0);
+  EXPECT_EQ(whole.GrantDoubted(100, 10, true, 1), 20);
+  whole.Pass(600, 600, 0, 0.2);
+  EXPECT_LT(whole.GrantDoubted(100, 0, true, 1), 0.1);
+}
+
+}  // namespace
+}  // namespace hs
