@@ -209,7 +209,9 @@ double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
 
 void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double presumed_after,
                               Kind& kind) const {
-  if (kind.is_scattered) presumed_after = std::max(presumed_after, whole_.late_page_takes());
+  // Several kinds of long polls are scattered too. Their early answers are late, but keep no worker busy.
+  if (kind.is_lone || (kind.is_scattered && whole_.IsBusy()))
+    presumed_after = std::max(presumed_after, whole_.late_page_takes());
   const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
   const bool is_overtaken = stays && prompt.took < prompt.count * kPromptSeconds / 4;
   // Not every app serves its backlog in order.
@@ -224,8 +226,8 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
       const bool late_again = stays && now - queued_at_ > kStaysAfter && now - kind.late_at > kStaysAfter &&
                               now - kind.late_at < 60;
       if (hardly_answered || is_overtaken || late_again) kind.role = Role::kHolds;
-      kind.is_doubted =
-          hardly_answered && kind.is_scattered && usual() >= kQuickSeconds && whole_.HasNewPages();
+      kind.is_doubted = hardly_answered && (kind.is_lone || (kind.is_scattered && whole_.WasStormed())) &&
+                        usual() >= kQuickSeconds && whole_.HasNewPages();
       break;
     }
     case Role::kHolds:
@@ -237,7 +239,7 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
   // In an overload, a request that seems to stay may be waiting in the queue.
   const bool was_passed = has_refused_ ? kind.late_at == now && whole_.unserved() < kPromptSeconds
                                        : kind.levels.Standing(now, whole_.unserved() + kPresumedAfter) > 0;
-  kind.is_doubted = kind.is_doubted && !was_passed;
+  kind.is_doubted = kind.is_doubted && !was_passed && !whole_.HasDoubtedTooLong();
   const bool is_refuted =
       kind.refuting >= kRefutingAnswers && (kind.role == Role::kHolds || now - kind.late_at > kOpenMemory);
   if (is_refuted || (kind.is_doubted && prompt.count > 0)) {
@@ -263,13 +265,13 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
     kind.stalled = false;
     return;
   }
-  // A kind that hangs must not keep the others out. Its requests get places one by one, and few new ones follow them.
+  // A kind that hangs would keep the others out. So its requests get places one by one, and few new ones follow them.
   const double pause = kStalledTimes * std::max(kind.normal, kQuickSeconds / 4);
   const double wait = std::max(kStuckAfter, pause);
   const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.failed_at});
   const double stuck = kind.Stuck(now);
-  // A lock hangs all kinds, and they share the pace of one.
-  const double pace = (stuck < stuck_ ? stuck / stuck_ : 1) / pause;
+  // A lock hangs all kinds, so while no page is served they share the pace of one.
+  const double pace = (stuck < stuck_ && whole_.unserved() >= 1 ? stuck / stuck_ : 1) / pause;
   // Each further place then lets a request in, which the replicas must work off when the hang ends.
   const bool trickles = kind.stalled && kind.places + kQuietInside >= stuck;
   kind.places =
@@ -344,8 +346,11 @@ void RequestKinds::CompareKinds(double now, const KindsTick& tick) {
     if (kind.role == Role::kWork || kind.is_doubted) work += of.open + of.prompt;
     if (kind.role == Role::kWork) stuck_ += kind.Stuck(now);
   }
-  for (const auto& [name, of] : tick.kinds)
-    kinds_.at(name).is_scattered = of.open + of.prompt < std::max(kQuietInside, kScatteredShare * work);
+  for (const auto& [name, of] : tick.kinds) {
+    Kind& kind = kinds_.at(name);
+    kind.is_lone = of.open + of.prompt < kQuietInside;
+    kind.is_scattered = kind.is_lone || of.open + of.prompt < kScatteredShare * work;
+  }
 }
 
 // Returns the prompt and late answers of the requests that had no place of their own, with their normal time.
@@ -414,7 +419,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   EstimateInside(now, tick);
   const double presumed_after = PresumedAfter(now, tick);
   CompareKinds(now, tick);
-  whole_.Pass(now, seconds, inside_before_, usual());
+  whole_.Pass(now, seconds, inside_before_, usual(), has_refused);
   quick_at_work_ = AreQuickKindsAtWork();
   FindFilesThatKeepPagesOut(now);
 
@@ -426,13 +431,15 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
     const AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
     // A scanner's paths are new too, and are answered during a lock.
-    if (!IsQuick(kind) && !name.ends_with(kAssetMark) &&
+    if ((kind.role == Role::kWork || kind.is_doubted) && !IsQuick(kind) && !name.ends_with(kAssetMark) &&
         answers.took >= kQuickShare * usual() * answers.count)
       whole_.TakePages(answers, kind.normal, kind.learned <= 1);
     if (tick.SharesProcessor()) kind.unhindered = 0;
     if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
     RestoreNormal(seconds, answers, kind);
-    ChooseRole(now, answers, presumed_after, kind);
+    // The first pages of an overflow wait behind those that the port has let pass.
+    const bool may_follow_pages = tick.timed > 0 && kind.is_scattered && !kind.is_lone;
+    ChooseRole(now, answers, std::max(presumed_after, may_follow_pages ? kStaysAfter : 0), kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);
 
     const AnswerTimes work = WorkAmong(answers, measured, kind);
@@ -453,7 +460,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
         presumed_after < kOpenMemory && kind.levels.Standing(now, ToSeconds(kQueueDeadline)) == 0)
       share.quick += tick.queued;
   }
-  share.places += whole_.GrantDoubted(doubted, proven, has_refused, tick.boxes);
+  share.places += whole_.GrantDoubted(seconds, doubted, proven, tick.boxes);
   if (share.answers.count > 0) {
     stretch_ = share.answers.Stretch();
     worked_at_ = now;

@@ -124,8 +124,9 @@ class RequestKinds {
     double streams = 0;
     double places = 0;
     double refuting = 0;        // prompt answers since a request last stayed
-    bool is_scattered = false;  // It has few requests, or a small part of the open work.
-    bool is_doubted = false;    // It was presumed to last while scattered, and no page has passed it since.
+    bool is_lone = false;       // It has fewer than kQuietInside requests.
+    bool is_scattered = false;  // It is lone, or a small part of the open work.
+    bool is_doubted = false;    // It was presumed to last while lone, and no page has passed it since.
     bool overtaken = false;
     bool stalled = false;
     bool kept_pages_out = false;    // in the present overload

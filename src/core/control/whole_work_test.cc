@@ -148,15 +148,63 @@ TEST(WholeWork, LongPollsWithPathsOfTheirOwnAreNotDoubtedBesideKnownPages) {
   }
 }
 
+// Returns the refusals of pages and polls in the `seconds` after `skipped` ones. A refused listener asks again within a second.
+double RefusalsBesideRooms(std::uint64_t seed, int rooms, int listeners, int skipped, int seconds) {
+  const auto poll = [](std::string kind) {
+    return ModelledSite::Path{
+        .kind = std::move(kind), .seconds = 20, .needs_worker = false, .random = true, .repeats = true};
+  };
+  ModelledSite site(seed);
+  site.page.seconds = 0.1;
+  site.visitors = 1;
+  site.Run(12);
+  site.visitors = 0.1;
+  for (int room = 0; room < rooms; ++room) site.Come(poll(fmt::format("room{}", room)), listeners);
+  double refused = 0;
+  for (int second = 0; second < skipped + seconds; ++second) {
+    const ModelledSite::Seen seen = site.Run(1);
+    if (second >= skipped) refused += seen.Refused();
+    for (const auto& [kind, count] : seen.refused) {
+      if (kind.starts_with("room")) site.Come(poll(kind), static_cast<int>(count));
+    }
+  }
+  return refused;
+}
+
+// Most answers of such a site are new and late, as those after a lock are.
+TEST(WholeWork, PollsOfManyRoomsThatConnectAtOnceAreAllServedInTheEnd) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    EXPECT_EQ(RefusalsBesideRooms(seed, 20, 6, 30, 60), 0) << "seed " << seed;
+    EXPECT_EQ(RefusalsBesideRooms(seed, 30, 2, 60, 60), 0) << "seed " << seed;
+  }
+}
+
+TEST(WholeWork, PagesThatHangTogetherGetTheirPlacesWhileOthersAreServed) {
+  double refused = 0, visits = 0;
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    ModelledSite site(seed);
+    site.page.seconds = 0.05;
+    site.visitors = 10;
+    for (int second = 0; second < 220; ++second) {
+      site.Come({fmt::format("api{}", second % 10), second < 100 ? 0.05 : 30, false}, 1);
+      ModelledSite::Seen seen = site.Run(1);
+      refused += seen.refused[site.page.kind];
+      if (second >= 100) visits += seen.visits;
+    }
+  }
+  EXPECT_LT(refused, 0.05 * visits);
+}
+
 TEST(WholeWork, DoubtedKindsShareFewPlacesAndMoreWhereSuchPollsAreProven) {
   WholeWork whole;
-  EXPECT_EQ(whole.GrantDoubted(3, 0, false, 1), 3);
-  EXPECT_EQ(whole.GrantDoubted(100, 0, false, 1), 8);
-  EXPECT_EQ(whole.GrantDoubted(100, 0, false, 2), 4);
-  EXPECT_EQ(whole.GrantDoubted(100, 0, true, 1), 0);
-  EXPECT_EQ(whole.GrantDoubted(100, 10, true, 1), 20);
-  whole.Pass(600, 600, 0, 0.2);
-  EXPECT_LT(whole.GrantDoubted(100, 0, true, 1), 0.1);
+  EXPECT_EQ(whole.GrantDoubted(0, 3, 0, 1), 3);
+  EXPECT_EQ(whole.GrantDoubted(0, 100, 0, 1), 8);
+  EXPECT_EQ(whole.GrantDoubted(0, 100, 0, 2), 4);
+  whole.Pass(0, 0, 0, 0.2, /*has_refused=*/true);
+  EXPECT_EQ(whole.GrantDoubted(0, 100, 0, 1), 0);
+  EXPECT_EQ(whole.GrantDoubted(0, 100, 10, 1), 20);
+  whole.Pass(600, 600, 0, 0.2, /*has_refused=*/true);
+  EXPECT_LT(whole.GrantDoubted(0, 100, 0, 1), 0.1);
 }
 
 }  // namespace
