@@ -184,6 +184,7 @@ TEST(WholeWork, PagesThatHangTogetherGetTheirPlacesWhileOthersAreServed) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     ModelledSite site(seed);
     site.page.seconds = 0.05;
+    site.spread = 0.3;
     site.visitors = 10;
     for (int second = 0; second < 220; ++second) {
       site.Come({fmt::format("api{}", second % 10), second < 100 ? 0.05 : 30, false}, 1);
