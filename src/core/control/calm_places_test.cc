@@ -223,7 +223,9 @@ TEST(CalmPlaces, ASlowdownThatLooksLikeAStormIsFoundByTrying) {
       const ModelledSite::Seen seen = site.Run(45);
       site.visitors = 0;
       const double served = seen.whole + site.Run(site.patience).whole;
-      if (boxes == 1) EXPECT_GT(served, 0.7 * seen.visits) << what << ": refusals go on, seed " << seed;
+      if (boxes == 1) {
+        EXPECT_GT(served, 0.7 * seen.visits) << what << ": refusals go on, seed " << seed;
+      }
       whole += served;
       visits += seen.visits;
     }
@@ -262,7 +264,9 @@ TEST(CalmPlaces, APortMayOverflowAgainAndAgainInOneSlowdown) {
         SCOPED_TRACE(fmt::format("overflow {}, {} s, seed {}", overflow, pause, seed));
         ModelledSite::Seen seen = site.Run(10);
         EXPECT_LE(seen.Refused(), 15);
-        if (overflow > 1 && pause < 10) EXPECT_LT(seen.Quantile(0.9), 2.5);
+        if (overflow > 1 && pause < 10) {
+          EXPECT_LT(seen.Quantile(0.9), 2.5);
+        }
         site.visitors = 0;
         site.Run(pause);
       }

@@ -240,7 +240,9 @@ TEST(ServiceLimiter, ANewPageWhoseTimesVaryIsLearnedFromBursts) {
       for (int round = 0; round < 3; ++round) {
         for (int i = 0; i < 40; ++i) site.Come({"7", seconds * (0.6 + 0.8 * random.Unit())}, 1);
         const double refused = site.Run(30).Refused();
-        if (round == 2) EXPECT_EQ(refused, 0) << seconds << " s, seed " << seed;
+        if (round == 2) {
+          EXPECT_EQ(refused, 0) << seconds << " s, seed " << seed;
+        }
       }
     }
   }
@@ -302,7 +304,9 @@ TEST(ServiceLimiter, PagesThatAPortLetPassMayKeepTheProcessorBusyForLong) {
       ModelledSite::Seen first = site.Run(5);
       EXPECT_LT(first.inside_max, 15 + 8);
       EXPECT_GT(first.Refused(), 0);
-      if (timed < 1) EXPECT_GT(site.Run(35).whole, 0.7 * 35 * site.Capacity());
+      if (timed < 1) {
+        EXPECT_GT(site.Run(35).whole, 0.7 * 35 * site.Capacity());
+      }
     }
   }
 }

@@ -3,6 +3,11 @@
 #include <algorithm>
 
 namespace hs {
+namespace {
+
+constexpr int kMissedMax = 60;
+
+}  // namespace
 
 bool RequestQuota::Admit(const FailedRequest& failed) {
   Account& account = accounts_[failed.service];
@@ -18,7 +23,6 @@ void RequestQuota::CountKept(const FailedRequest& request) {
 }
 
 std::map<std::string, std::uint64_t> RequestQuota::TakeLeftOut(const std::vector<WorkerStats>& workers) {
-  constexpr int kMissedMax = 60;
   std::map<std::string, std::int64_t> in_flight;
   for (auto& [key, counter] : counters_) ++counter.missed;
   for (const WorkerStats& worker : workers) {

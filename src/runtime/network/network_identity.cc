@@ -5,6 +5,7 @@
 
 #include "core/network/kept_addresses.h"
 #include "runtime/network/network_impl.h"
+#include "runtime/process/one_off_id.h"
 
 namespace hs {
 
