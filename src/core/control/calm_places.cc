@@ -19,6 +19,7 @@ constexpr double kSteady = 2, kChance = 3;
 constexpr double kPortWeight = 0.3;  // of one look; a port counts few connections in a second
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
+constexpr double kComputingShare = 0.25, kCoresOfCrowd = 0.125, kCoresAge = 2;
 constexpr double kLook = 0.1;  // seconds
 // A guess lets answers take at most so many times as long as its first ones, and so many seconds.
 constexpr double kGuessGrowth = 3, kGuessTookMost = 3.75;
@@ -58,6 +59,7 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   if (tick.queued == 0) {
     const double fade = std::exp(-seconds / kCalmMemory);
     calm_work_ = calm_work_ * fade + tick.answers.Weight(tick.usual);
+    calm_cores_ = calm_cores_ * fade + tick.cores * seconds;
     calm_seconds_ = calm_seconds_ * fade + seconds;
   }
   passed_ *= std::exp(-seconds / kCalmMemory);
@@ -70,8 +72,8 @@ void CalmPlaces::WatchWork(const LimitTick& tick, const AnswerTimes& latest) {
   const double work = tick.answers.Weight(tick.usual);
   if (work <= 0.5) return;
   const double boxes = tick.queued > 0 ? tick.boxes : 1;
-  const bool is_telling =
-      boxes < kBoxesCounted && !tick.is_bypassed && !tick.has_refused && !tick.shares_processor;
+  const bool is_telling = boxes < kBoxesCounted && !tick.is_bypassed && !tick.has_refused &&
+                          !tick.shares_processor && !MayBeComputing(tick);
   if (is_telling && IsBeyondWaiting(tick.answers.Stretch(), boxes * (tick.inside + work))) {
     is_slower_ = true;
   } else if (latest.Stretch() <= kTimely) {
@@ -98,6 +100,12 @@ AnswerTimes CalmPlaces::AnswerRate(double seconds) const {
 }
 
 bool CalmPlaces::IsPortSteady() const { return kSteady * port_share_ >= 1; }
+
+// Only if pages spend much of their normal time computing. That use is measured once a second, and may predate the crowd.
+bool CalmPlaces::MayBeComputing(const LimitTick& tick) const {
+  return calm_cores_ > kComputingShare * calm_work_ * tick.usual && !tick.is_bypassed &&
+         (now_ - unqueued_at_ < kCoresAge || tick.cores >= kCoresOfCrowd);
+}
 
 bool CalmPlaces::IsStorm() const {
   return !IsPortSteady() && arrivals_most_ > kSteady * calm_.count + kChance;
@@ -146,8 +154,8 @@ bool CalmPlaces::IsWorthGuessing(const LimitTick& tick, double stretch, double w
   // The pause of a slowdown that has long had its places says nothing about a storm. A port needs them anew for each overflow.
   if (now_ < guess_at_ || (places_ > 0 && !tick.is_bypassed && unqueued_at_ - began_at_ > kSpanMost))
     return false;
-  return has_paused_ && !has_guessed_ && IsAloneAndIdle(tick) && !tick.has_refused && tick.queued > 0 &&
-         stretch > kTimely && work_took <= kGuessedMost && IsStorm();
+  return has_paused_ && !has_guessed_ && IsAloneAndIdle(tick) && !MayBeComputing(tick) && !tick.has_refused &&
+         tick.queued > 0 && stretch > kTimely && work_took <= kGuessedMost && IsStorm();
 }
 
 void CalmPlaces::Begin(Ground ground, const LimitTick& tick, double work_took) {

@@ -66,6 +66,8 @@ class CalmPlaces {
   // Returns whether published ports hand over about as many connections as they had in calm.
   bool IsPortSteady() const;
   bool IsStorm() const;
+  // Returns whether a crowd's late answers may be due to the processor, although its measured use is low.
+  bool MayBeComputing(const LimitTick& tick) const;
   bool ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const;
   bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const;
   bool IsWorthRetrying(const LimitTick& tick) const;
@@ -87,6 +89,7 @@ class CalmPlaces {
   std::deque<Look> looks_;  // those with answers
   AnswerTimes calm_;
   double calm_work_ = 0, calm_seconds_ = 0;  // fading sums of AnswerTimes::Weight and of time
+  double calm_cores_ = 0;                    // the same of the processor's time
   double unqueued_at_ = 0;
   double open_before_ = 0;
   double arrivals_ = 0;       // in about the last second

@@ -422,6 +422,22 @@ TEST(CalmPlaces, AStormBehindABusyPortIsNoSlowdown) {
   }
 }
 
+// As WordPress with a part of a core: in calm a page runs at full speed.
+TEST(CalmPlaces, AStormOnAThrottledProcessorIsNoSlowdown) {
+  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 1;
+    site.computes = true;
+    site.page = {"1", 0.04};
+    site.spread = 0.5;
+    site.visitors = 1.2;
+    site.Run(30 + static_cast<double>(seed) / kSlowdownSeeds);
+    site.slowed = 2;
+    site.visitors = 60;
+    EXPECT_LT(site.Run(10).inside_max, 25) << "seed " << seed;
+  }
+}
+
 TEST(CalmPlaces, AShortLockEarlyInAStormStartsNoRetry) {
   for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
     ModelledSite site(seed);

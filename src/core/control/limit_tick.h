@@ -48,6 +48,7 @@ struct LimitTick {
   bool computes = false;          // The replicas use the processor, so their requests do not hang.
   bool shares_processor = false;  // as KindsTick::SharesProcessor
   bool is_bypassed = false;       // A published port has let requests in before these.
+  double cores = 0;               // as in KindsTick
   double calm_share = 0;          // as in KindsTick
   bool has_refused = false;       // within kOverloadEcho
   double exempt = 0;              // further open requests, which have places of their own

@@ -20,6 +20,7 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
       .shares_processor = tick.SharesProcessor(),
       .is_bypassed = tick.timed > 0 ||
                      std::ranges::any_of(tick.kinds, [](const auto& kind) { return kind.second.timed > 0; }),
+      .cores = tick.cores,
       .calm_share = tick.calm_share,
       .exempt = share.places,
       .boxes = tick.boxes};
