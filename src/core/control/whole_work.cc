@@ -6,10 +6,10 @@
 namespace hs {
 namespace {
 
-constexpr double kMemory = 2;                                // seconds
+constexpr double kPagesMemory = 2;                           // seconds
 constexpr double kWithheldMost = 20, kWithheldMemory = 120;  // seconds
-constexpr double kBusyLeast = 0.25;                          // workers; three boxes may share one
-constexpr double kLatestAnswers = 16;
+constexpr double kBusyWorkers = 0.25;                        // workers; three boxes may share one
+constexpr double kLatestPages = 16;
 constexpr double kNewShare = 0.2;
 constexpr double kDoubtedPlaces = 8;  // on all boxes; a lock adds them to the replicas' backlog
 
@@ -21,7 +21,7 @@ void WholeWork::Pass(double now, double seconds, double inside, double usual, bo
   usual_ = usual;
   if (inside > kQuietInside) crowded_at_ = now;
   proven_ *= std::exp(-seconds / kCalmMemory);
-  latest_.Scale(std::exp(-seconds / kMemory));
+  latest_.Scale(std::exp(-seconds / kPagesMemory));
   const double took = latest_.count > 0.1 ? latest_.took / latest_.count : 0;
   late_page_takes_ = took > kTimely * usual ? kLate * took : 0;
   is_timely_ = took > 0 && late_page_takes_ == 0;
@@ -30,11 +30,11 @@ void WholeWork::Pass(double now, double seconds, double inside, double usual, bo
 
 void WholeWork::TakePages(const AnswerTimes& answers, double normal, bool is_new) {
   latest_.Add(answers);
-  new_share_ += ((is_new ? 1 : 0) - new_share_) * (1 - std::exp(-answers.count / kLatestAnswers));
+  new_share_ += ((is_new ? 1 : 0) - new_share_) * (1 - std::exp(-answers.count / kLatestPages));
   if (answers.took < kLate * answers.count * std::max(normal, usual_)) served_at_ = now_;
 }
 
-bool WholeWork::IsBusy() const { return latest_.count / kMemory * usual_ >= kBusyLeast; }
+bool WholeWork::IsBusy() const { return latest_.count / kPagesMemory * usual_ >= kBusyWorkers; }
 
 bool WholeWork::WasStormed() const { return now_ - stormed_at_ < kWithheldMost; }
 
