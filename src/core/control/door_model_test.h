@@ -71,8 +71,8 @@ class ModelledSite {
   bool each_page_is_new = false;
   std::uint64_t paths = 1;  // among which visitors choose their page
   double unequal = 0;       // The times of those pages differ by up to this share.
-  double door_share = 1;  // of the visitors, who come through the door of a replica's box
-  double visitors = 0;    // a second
+  double door_share = 1;    // of the visitors, who come through the door of a replica's box
+  double visitors = 0;      // a second
   double patience = 5;
   double now = 1;
 
