@@ -19,7 +19,6 @@ constexpr double kSteady = 2, kChance = 3;
 constexpr double kPortWeight = 0.3;  // of one look; a port counts few connections in a second
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
-constexpr double kComputingShare = 0.25, kCoresOfCrowd = 0.125, kCoresAge = 2;
 constexpr double kLook = 0.1;  // seconds
 // A guess lets answers take at most so many times as long as its first ones, and so many seconds.
 constexpr double kGuessGrowth = 3, kGuessTookMost = 3.75;
@@ -59,7 +58,7 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   if (tick.queued == 0) {
     const double fade = std::exp(-seconds / kCalmMemory);
     calm_work_ = calm_work_ * fade + tick.answers.Weight(tick.usual);
-    calm_cores_ = calm_cores_ * fade + tick.cores * seconds;
+    cost_.Learn(seconds, tick);
     calm_seconds_ = calm_seconds_ * fade + seconds;
   }
   passed_ *= std::exp(-seconds / kCalmMemory);
@@ -72,8 +71,8 @@ void CalmPlaces::WatchWork(const LimitTick& tick, const AnswerTimes& latest) {
   const double work = tick.answers.Weight(tick.usual);
   if (work <= 0.5) return;
   const double boxes = tick.queued > 0 ? tick.boxes : 1;
-  const bool is_telling = boxes < kBoxesCounted && !tick.is_bypassed && !tick.has_refused &&
-                          !tick.shares_processor && !MayBeComputing(tick);
+  const bool is_telling =
+      boxes < kBoxesCounted && !tick.is_bypassed && !tick.has_refused && !tick.shares_processor;
   if (is_telling && IsBeyondWaiting(tick.answers.Stretch(), boxes * (tick.inside + work))) {
     is_slower_ = true;
   } else if (latest.Stretch() <= kTimely) {
@@ -88,6 +87,9 @@ void CalmPlaces::WatchPauses(double seconds, const LimitTick& tick, const Answer
   const bool is_timely = tick.answers.Weight(tick.usual) > 0.5 && latest.Stretch() <= kTimely;
   if (tick.queued == 0 && (is_timely || tick.inside == 0)) has_paused_ = has_guessed_ = false;
   if (unworked_ > tick.usual + kLook) has_paused_ = true;
+  const bool is_silent = tick.inside >= kQuietInside && tick.answers.Weight(tick.usual) <= 0.5;
+  silence_ = is_silent ? silence_ + std::min(seconds, 2 * kLook) : 0;
+  if (silence_ > kPromptSeconds) locked_at_ = now_;
 }
 
 AnswerTimes CalmPlaces::AnswerRate(double seconds) const {
@@ -101,10 +103,8 @@ AnswerTimes CalmPlaces::AnswerRate(double seconds) const {
 
 bool CalmPlaces::IsPortSteady() const { return kSteady * port_share_ >= 1; }
 
-// Only if pages spend much of their normal time computing. That use is measured once a second, and may predate the crowd.
-bool CalmPlaces::MayBeComputing(const LimitTick& tick) const {
-  return calm_cores_ > kComputingShare * calm_work_ * tick.usual && !tick.is_bypassed &&
-         (now_ - unqueued_at_ < kCoresAge || tick.cores >= kCoresOfCrowd);
+bool CalmPlaces::FillsProcessor(const LimitTick& tick) const {
+  return cost_.FillsProcessor(tick, AnswerRate(kSpanMost).normal);
 }
 
 bool CalmPlaces::IsStorm() const {
@@ -154,8 +154,8 @@ bool CalmPlaces::IsWorthGuessing(const LimitTick& tick, double stretch, double w
   // The pause of a slowdown that has long had its places says nothing about a storm. A port needs them anew for each overflow.
   if (now_ < guess_at_ || (places_ > 0 && !tick.is_bypassed && unqueued_at_ - began_at_ > kSpanMost))
     return false;
-  return has_paused_ && !has_guessed_ && IsAloneAndIdle(tick) && !MayBeComputing(tick) && !tick.has_refused &&
-         tick.queued > 0 && stretch > kTimely && work_took <= kGuessedMost && IsStorm();
+  return has_paused_ && !has_guessed_ && IsAloneAndIdle(tick) && !tick.has_refused && tick.queued > 0 &&
+         stretch > kTimely && work_took <= kGuessedMost && IsStorm();
 }
 
 void CalmPlaces::Begin(Ground ground, const LimitTick& tick, double work_took) {
@@ -186,8 +186,8 @@ void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
   const double first_rate = tick.boxes == 1 ? first_inside_ / first_took_ : 0;
   const double rate =
       is_retry() ? std::max(first_rate, WorkRate(std::max(span, first_took_), tick)) : WorkRate(span, tick);
-  const double places =
-      std::min({kGain * needed, rate * TookMost(), kLimitMax * std::max<double>(1, tick.replicas)});
+  const double places = std::min({kGain * needed, rate * TookMost(), cost_.RateMost(tick) * span,
+                                  kLimitMax * std::max<double>(1, tick.replicas)});
   // The first wave of answers is still coming. Behind a port, it may have waited for the requests that were let pass.
   const bool is_first_wave = places_ == 0 && (is_retry() || !tick.is_bypassed || IsAloneAndIdle(tick));
   if (is_first_wave || places > kRise * tried_) {
@@ -277,6 +277,8 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   const bool is_slower =
       is_slower_ && stretch > kLate && AnswerRate(std::max(kSpanLeast, work_took)).count >= calm_.count;
   const double span = std::max(kSpanLeast, work_took);
+  // The answers after a lock have waited behind its backlog.
+  if (places_ == 0 && now_ < locked_at_ + kPromptSeconds) return 0;
   if (!is_slower && IsWorthGuessing(tick, stretch, work_took)) {
     Begin(Ground::kGuess, tick, work_took);
     Raise(tick, span, tick.inside + tick.queued);

@@ -11,7 +11,7 @@
 // guesses once that the work has become slower. Requests that share a database's processor begin that way too.
 //
 // The replicas may have no room for that many. So they get at most what they answer in one such time plus 2.25 s.
-// With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
+// They get no more than their processor can work off in one such time. With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
 //
 // The places end when requests are refused although they have stopped rising. The refusals may have another cause, such as
 // a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown,
@@ -28,6 +28,7 @@
 #include <limits>
 
 #include "core/control/limit_tick.h"
+#include "core/control/page_cost.h"
 
 namespace hs {
 
@@ -43,6 +44,8 @@ class CalmPlaces {
   bool is_unproven() const { return places_ > 0 && !is_retry() && now_ < proven_at_; }
   // Returns whether the places rest on a guess. The answers may then have waited, although nothing queues.
   bool is_guess() const { return places_ > 0 && ground_ == Ground::kGuess; }
+  // As PageCost::FillsProcessor.
+  bool FillsProcessor(const LimitTick& tick) const;
   // AnswerTimes::Useful a second in calm, also of the traffic that only published ports have seen.
   double calm_useful() const { return calm_.Useful(); }
 
@@ -66,8 +69,6 @@ class CalmPlaces {
   // Returns whether published ports hand over about as many connections as they had in calm.
   bool IsPortSteady() const;
   bool IsStorm() const;
-  // Returns whether a crowd's late answers may be due to the processor, although its measured use is low.
-  bool MayBeComputing(const LimitTick& tick) const;
   bool ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const;
   bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const;
   bool IsWorthRetrying(const LimitTick& tick) const;
@@ -89,7 +90,7 @@ class CalmPlaces {
   std::deque<Look> looks_;  // those with answers
   AnswerTimes calm_;
   double calm_work_ = 0, calm_seconds_ = 0;  // fading sums of AnswerTimes::Weight and of time
-  double calm_cores_ = 0;                    // the same of the processor's time
+  PageCost cost_;
   double unqueued_at_ = 0;
   double open_before_ = 0;
   double arrivals_ = 0;       // in about the last second
@@ -99,6 +100,8 @@ class CalmPlaces {
 
   bool is_slower_ = false;  // Since the answers were last timely, one has been too late for any waiting.
   double unworked_ = 0;     // the time with requests inside that no answer's normal time explains
+  double silence_ = 0;      // for which a crowd inside has had no answer
+  double locked_at_ = -kUnbounded;  // when that was last longer than any slowdown that gets places
   bool has_paused_ = false, has_guessed_ = false;  // since the box was last idle, or timely
   double places_ = 0;
   double tried_ = 0, proven_at_ = 0;          // the places of the last rise, and when answers show its effect

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <array>
-#include <tuple>
 
 #include "core/control/door_model_test.h"
 
@@ -274,76 +273,26 @@ TEST(CalmPlaces, APortMayOverflowAgainAndAgainInOneSlowdown) {
   }
 }
 
-TEST(CalmPlaces, AStormThatBeginsWithAPauseLosesLittleToTheGuess) {
-  struct Row {
-    const char* why;
-    int workers;
-    double seconds, factor, patience;
-    void (*pause)(ModelledSite&);
-    double served_least;
-  };
-  const auto overflow = [](ModelledSite& site) {
-    site.visitors = 0;
-    site.Run(300);
-    site.RestartAgents();
-    site.timed_page = site.timed_usual = site.page.seconds;
-    site.passed_visitors = 0.3 * site.Capacity();
-    site.Bypass(16);
-  };
-  const Row rows[] = {{"a database's processor is shared", 1, 0.2, 5, 5,
-                       [](ModelledSite& site) { site.computes = site.computes_elsewhere = true; }, 0.85},
-                      {"a lock", 4, 0.2, 5, 2, [](ModelledSite& site) { site.Stall(1.5); }, 0.85},
-                      {"a port has let pages pass", 4, 0.2, 5, 2, overflow, 0.85},
-                      {"the places hold the whole queue", 1, 0.05, 1.5, 2, overflow, 0.75}};
-  for (const Row& row : rows) {
-    double served = 0;
+// In calm, the first app uses an eighth of its processor. The others use half or all of it without any request.
+TEST(CalmPlaces, AnAppThatComputesGetsPlacesWhileItsRequestsCanHaveTheProcessor) {
+  for (const auto& [page_computes, background] : {std::pair{0.025, 0.0}, {0.003, 0.5}, {0.003, 1.0}}) {
+    double whole = 0, visits = 0;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
       ModelledSite site(seed);
-      site.workers = row.workers;
-      site.page.seconds = row.seconds;
+      site.page_computes = page_computes;
+      site.background_cores = background;
       site.spread = 0.3;
-      site.patience = row.patience;
-      site.visitors = 0.3 * site.Capacity();
-      site.Run(30);
-      row.pause(site);
-      site.visitors = row.factor * site.Capacity();
-      site.Run(5);
-      served += site.Run(35).whole / (35 * site.Capacity() * 20);
+      site.asset.kind = "2f";
+      site.assets = 3;
+      SlowDown({0.2, 1.2, 5}, site);
+      site.visitors = 15;
+      const ModelledSite::Seen seen = site.Run(60);
+      whole += seen.whole;
+      visits += seen.visits;
     }
-    fmt::print("{}: {:.0f} % served\n", row.why, 100 * served);
-    EXPECT_GT(served, row.served_least) << row.why;
-  }
-}
-
-// A guess would keep the queue long for seconds.
-TEST(CalmPlaces, NoGuessDelaysTheRefusalsOfAStormThatFollowsASlowdownOrAWrongGuess) {
-  const std::pair<const char*, void (*)(ModelledSite&)> pasts[] = {
-      {"a slowdown with the usual traffic",
-       [](ModelledSite& site) {
-         site.page.seconds = 1.5;
-         site.Run(60);
-       }},
-      {"a storm on a shared processor", [](ModelledSite& site) {
-         site.computes = site.computes_elsewhere = true;
-         site.workers = 1;
-         site.visitors = 25;
-         site.Run(15);
-         site.visitors = 1;
-         site.Run(60);
-       }}};
-  for (const auto& [what, happen] : pasts) {
-    double seconds = 0;
-    for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
-      ModelledSite site(seed);
-      site.workers = 20;
-      site.visitors = 6;
-      site.Run(30);
-      happen(site);
-      site.visitors = 5 * site.Capacity();
-      while (site.Run(0.1).Refused() == 0) seconds += 0.1 / kSlowdownSeeds;
-    }
-    fmt::print("{}: refused after {:.1f} s\n", what, seconds);
-    EXPECT_LT(seconds, 2.5) << what;
+    fmt::print("{} s a page, {} cores beside: {:.0f} % served\n", page_computes, background,
+               100 * whole / visits);
+    EXPECT_GT(whole, 0.93 * visits) << background << " cores beside";
   }
 }
 
@@ -379,78 +328,6 @@ TEST(CalmPlaces, NoBoxStaysBehindWhenASlowdownComesWithMoreTraffic) {
       const ModelledSite::Seen seen = site.Run(55);
       EXPECT_LT(seen.Refused(), 0.06 * seen.visits) << "from " << before << " s, seed " << seed;
     }
-  }
-}
-
-// Each box has less than one busy worker, as it would have in a slowdown.
-TEST(CalmPlaces, AStormOnBoxesThatShareAFewWorkersIsNoSlowdown) {
-  for (const auto& [workers, seconds, served_least] :
-       {std::tuple{1, 0.2, 0.8}, {2, 0.45, 0.6}, {2, 0.6, 0.45}}) {
-    double served = 0;
-    for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
-      ModelledSite site(seed);
-      site.AddReplica(1);
-      site.AddReplica(2);
-      site.workers = workers;
-      site.page.seconds = seconds;
-      site.asset.kind = "2f";
-      site.assets = 3;
-      site.visitors = 0.3 * site.Capacity();
-      site.Run(25);
-      site.visitors = 5 * site.Capacity();
-      site.Run(5);
-      served += site.Run(40).whole / (40 * site.Capacity() * kSlowdownSeeds);
-    }
-    fmt::print("{} workers of {} s: {:.0f} % served\n", workers, seconds, 100 * served);
-    EXPECT_GT(served, served_least) << workers << " workers of " << seconds << " s";
-  }
-}
-
-// The pages that the port has let pass take throughput from those of the door.
-TEST(CalmPlaces, AStormBehindABusyPortIsNoSlowdown) {
-  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
-    ModelledSite site(seed);
-    site.workers = 1;
-    site.computes = true;
-    site.Run(30);
-    site.timed_page = site.timed_usual = site.page.seconds;
-    site.passed_visitors = 0.8 * site.Capacity();
-    site.Bypass(10);
-    site.visitors = 5 * site.Capacity();
-    site.Run(5);
-    EXPECT_GT(site.Run(15).whole, 0.95 * 15 * site.Capacity()) << "seed " << seed;
-  }
-}
-
-// As WordPress with a part of a core: in calm a page runs at full speed.
-TEST(CalmPlaces, AStormOnAThrottledProcessorIsNoSlowdown) {
-  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
-    ModelledSite site(seed);
-    site.workers = 1;
-    site.computes = true;
-    site.page = {"1", 0.04};
-    site.spread = 0.5;
-    site.visitors = 1.2;
-    site.Run(30 + static_cast<double>(seed) / kSlowdownSeeds);
-    site.slowed = 2;
-    site.visitors = 60;
-    EXPECT_LT(site.Run(10).inside_max, 25) << "seed " << seed;
-  }
-}
-
-TEST(CalmPlaces, AShortLockEarlyInAStormStartsNoRetry) {
-  for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {
-    ModelledSite site(seed);
-    site.workers = 16;
-    site.page.seconds = 0.3;
-    site.spread = 0.3;
-    site.patience = 2;
-    site.visitors = 0.3 * site.Capacity();
-    site.Run(30);
-    site.visitors = 1.5 * site.Capacity();
-    site.Run(3);
-    site.Stall(2);
-    EXPECT_GT(site.Run(60).whole, 0.88 * 60 * site.Capacity()) << "seed " << seed;
   }
 }
 

@@ -60,8 +60,11 @@ class ModelledSite {
   int assets = 0;
   bool computes = false;            // The workers are processors, which all requests inside take in turns.
   bool computes_elsewhere = false;  // They are those of a database, so the door does not see their use.
-  bool is_unfair = false;           // A free worker takes any waiting request, and often the newest.
-  Path other_page{};                // takes the place of this share of the pages
+  double quota = 1;          // of each processor's time. The kernel pauses them for the rest of each 100 ms.
+  double page_computes = 0;  // the seconds of one processor that each page uses, if workers are none
+  double background_cores = 0;
+  bool is_unfair = false;  // A free worker takes any waiting request, and often the newest.
+  Path other_page{};       // takes the place of this share of the pages
   double other_share = 0;
   double spread = 0;                       // Times that are not exponential vary by up to this share.
   double slowed = 1;                       // Work that begins now takes this many times as long.
@@ -262,13 +265,22 @@ class ModelledSite {
     if (request.left == 0) request.left = slowed * TimeOf(request.path);
     const bool takes_turns = computes && request.path.needs_worker;
     const double turn = takes_turns ? std::min(request.left, 0.01) : request.left;
-    if (takes_turns && !computes_elsewhere) cpu_seconds_ += turn;
+    if (takes_turns && !computes_elsewhere) UseProcessor(turn);
     request.left -= turn;
     At(now + turn, [this, request] {
       busy_ -= request.path.needs_worker;
       if (request.left > 0) return backlog_.push_back(request);
       if (request.box != nullptr) Answer(request);
     });
+  }
+
+  void UseProcessor(double seconds) {
+    cpu_seconds_ += seconds;
+    if (quota == 1) return;
+    for (; period_ends_ <= now; period_ends_ += 0.1)
+      quota_used_ = std::max(0.0, quota_used_ - 0.1 * workers * quota);
+    quota_used_ += seconds;
+    if (quota_used_ >= 0.1 * workers * quota) Stall(period_ends_ - now);
   }
 
   void MeasureSecond() {
@@ -287,6 +299,7 @@ class ModelledSite {
     path.stream ? ++tick.streams : --box.inside;
     const double took = path.headers_first ? 0 : now - request.admitted;
     if (path.headers_first) --box.bodies[path.kind];
+    if (path.needs_worker) cpu_seconds_ += page_computes;
     if (path.fails) return tick.failed.Add({.count = 1, .took = took});
     ++(took < kPromptSeconds ? tick.prompt : tick.late);
     (took < kPromptSeconds ? tick.seconds : tick.late_seconds) += took;
@@ -311,7 +324,8 @@ class ModelledSite {
       if (const auto open = box.bodies.find(kind); open != box.bodies.end())
         tick.seconds += 0.1 * open->second;
     }
-    box.tick.cores = cores_;
+    box.tick.cores = cores_ + background_cores;
+    box.tick.cores_most = computes && !computes_elsewhere ? workers * quota : quota;
     box.tick.door = door_;
     box.tick.boxes = std::min(kBoxesCounted, static_cast<double>(boxes_.size()));
     box.tick.timed = timed_usual;
@@ -339,6 +353,7 @@ class ModelledSite {
   std::deque<Visit> visits_;
   std::map<std::uint64_t, std::vector<double>> handed_at_;
   double stalled_until_ = 0, rests_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
+  double period_ends_ = 0, quota_used_ = 0;
   DoorClients counted_, door_;
   int busy_ = 0;
   std::uint64_t numbered_ = 0, choices_ = 0;

@@ -160,7 +160,7 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
 // A refusal ends the places of the calm. The times of before the slowdown would then leave most workers idle.
 void ConcurrencyLimit::AdoptSlowdown(double now, double work_takes, const LimitTick& tick) {
   const double slowdown = work_takes / (tick.usual + kUnnoticed);
-  if (slowdown <= kGain) return;
+  if (slowdown <= kGain || calm_places_.FillsProcessor(tick)) return;
   slowdown_ = std::max(slowdown_, slowdown);
   BeginRound(now, std::min(std::max(limit_, tick.inside), ReferToPresent(tick)));
 }
@@ -201,6 +201,7 @@ void ConcurrencyLimit::Steer(double now, const LimitTick& tick) {
   const double slowdown_before = slowdown_;
   Compare(point, answers.Stretch());
   slowdown_ = std::min(slowdown_, SlowdownMost(point, answers.Stretch(), tick));
+  if (calm_places_.FillsProcessor(tick)) slowdown_ = std::min(slowdown_, slowdown_before);
   const double stretch = answers.Stretch() / slowdown_;
   const bool has_room = probed == Probe::kNone && stretch <= kUnhindered && tick.queued > 0;
   if (slowdown_ > 1.1 * slowdown_before || has_room) return BeginOpening(now);
@@ -233,6 +234,7 @@ ConcurrencyLimit::Probe ConcurrencyLimit::ChooseProbe(const Point& point, const 
   const bool is_slow = answers.took > kProbedSeconds * answers.Weight(tick.usual);
   if (slowdown_ > 1 && point.inside >= kProbeStep * least_ && (is_slow || last_probe_ == Probe::kUp))
     return Probe::kDown;
+  if (calm_places_.FillsProcessor(tick)) return Probe::kNone;
   const bool is_doubtful =
       Wanted(round_) < 0.8 * point.inside ||
       (rounds_until_probe_ <= -kRoundsUnprobedMax && answers.Stretch() > kGain * slowdown_);

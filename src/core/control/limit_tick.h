@@ -49,6 +49,7 @@ struct LimitTick {
   bool shares_processor = false;  // as KindsTick::SharesProcessor
   bool is_bypassed = false;       // A published port has let requests in before these.
   double cores = 0;               // as in KindsTick
+  double cores_most = 0;          // as in KindsTick
   double calm_share = 0;          // as in KindsTick
   bool has_refused = false;       // within kOverloadEcho
   double exempt = 0;              // further open requests, which have places of their own

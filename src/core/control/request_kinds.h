@@ -60,7 +60,8 @@ struct KindsTick {
   double timed = 0;  // as KindTick::timed, for the port's usual request
   // The connections a second that a published port had before it overflowed, over those that it hands over now. 0: no news
   double calm_share = 0;
-  double cores = 0;  // that the replicas have used in the last second
+  double cores = 0;       // that the replicas have used in the last second
+  double cores_most = 0;  // that their limits and their box allow them; 0: unknown
   DoorClients door{};
   double boxes = kBoxesCounted;  // as in LimitTick
 

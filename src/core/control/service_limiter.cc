@@ -21,6 +21,7 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
       .is_bypassed = tick.timed > 0 ||
                      std::ranges::any_of(tick.kinds, [](const auto& kind) { return kind.second.timed > 0; }),
       .cores = tick.cores,
+      .cores_most = tick.cores_most,
       .calm_share = tick.calm_share,
       .exempt = share.places,
       .boxes = tick.boxes};

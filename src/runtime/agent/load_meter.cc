@@ -124,6 +124,11 @@ void CountEarlyFailure(std::string_view line, WallMs now_ms, record::Recorder& r
   recorder.AddRequests(now_ms, failed->service, count, count);
 }
 
+// Replicas that use `used` cores can also take the idle ones, and compete with others for half of the box.
+double CoresWithinReach(const CpuMeasure& box, double used) {
+  return std::max(box.cores / 2, used + box.cores - box.used_cores - box.stolen_cores);
+}
+
 }  // namespace
 
 Result<void> LoadMeter::Open() {
@@ -147,8 +152,14 @@ Result<void> LoadMeter::Open() {
   if (auto opened = telemetry_.Open([this] { proxies_.door().LookAtLimits(); }); !opened) return opened;
   proxies_.door().AddMeasuresBy([this](const std::string& service, KindsTick& tick) {
     if (load_ == nullptr) return;
-    for (const ReplicaMeasure& replica : load_->replicas)
-      tick.cores += replica.service == service ? replica.used_cores : 0;
+    const DesiredService* desired = FindDesired(box_.node().Services(), service);
+    const std::uint32_t limit = desired == nullptr ? 0 : desired->spec.limits.cpu_millicores;
+    for (const ReplicaMeasure& replica : load_->replicas) {
+      if (replica.service != service) continue;
+      tick.cores += replica.used_cores;
+      tick.cores_most += limit == 0 ? load_->cpu.cores : limit / 1000.0;
+    }
+    tick.cores_most = std::min(tick.cores_most, CoresWithinReach(load_->cpu, tick.cores));
     if (const auto found = clients_.find(service); found != clients_.end()) tick.door = found->second;
   });
   for (const std::string& words : sense_.Missing()) Log("load: {}", words);

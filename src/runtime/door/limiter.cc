@@ -166,7 +166,7 @@ Result<std::vector<std::string>> Limiter::Step(
     }
     KindsTick& tick = service.tick;
     AddOpenKinds(backend, (*open)[backend], tick, commands);
-    if (add_measures && tick.inside > 0) add_measures(backend.substr(kPrefix), tick);
+    if (add_measures) add_measures(backend.substr(kPrefix), tick);
     busy_ = busy_ || !tick.kinds.empty() || tick.untimed + tick.inside + tick.queued > 0;
     if (open_table) TellLimits(now, backend, service, commands);
   }
