@@ -11,7 +11,8 @@
 // guesses once that the work has become slower. Requests that share a database's processor begin that way too.
 //
 // The replicas may have no room for that many. So they get at most what they answer in one such time plus 2.25 s.
-// They get no more than their processor can work off in one such time. With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
+// With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
+// They never get more than their processor can work off in one such time.
 //
 // The places end when requests are refused although they have stopped rising. The refusals may have another cause, such as
 // a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown,

@@ -24,8 +24,8 @@ class PageCost {
   // Returns the part of their normal time that requests spend computing. 1: all of it, or unknown.
   double Share() const;
 
-  double used_ = 0, measured_ = 0,
-         normal_ = 0;  // fading sums of the processor's time, of time and of normal times
+  // Fading sums of the processor's time, of time and of normal times.
+  double used_ = 0, measured_ = 0, normal_ = 0;
   // The fewest cores in this window of time and in the one before. They serve no request.
   double window_ = 0, fewest_ = 0, fewest_before_ = 0;
 };
