@@ -10,7 +10,7 @@ import unittest
 
 import test_backup_proofs
 import weed
-from cluster import Cluster
+from cluster import Cluster, Timeout
 from store_relay import Relay
 from support import PATIENCE, long_only
 
@@ -38,7 +38,10 @@ class LockedStore(test_backup_proofs.BackupCase):
         self.addCleanup(self.cluster.close)
         self.cluster.start()
         self.cluster.wait_members(1, PATIENCE)
-        self.until(self.has_locked_bucket, "there is a bucket with a default retention")
+        try:
+            self.until(self.has_locked_bucket, "there is a bucket with a default retention")
+        except Timeout as error:
+            self.fail(f"{error}\nSeaweedFS logged:\n{self.store.last_words()}")
         self.keys = self.write("keys", self.gate.keys_text(self.front.url).encode())
 
     def ask(self, method: str, target: str, body: bytes = b"", more: dict[str, str] | None = None) -> tuple[int, bytes]:

@@ -41,9 +41,14 @@ class Store:
 
     def start(self) -> subprocess.Popen[bytes]:
         """Also after `stop`: it has what it had."""
-        self.process = subprocess.Popen(self.words, cwd=self.folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                                        start_new_session=True)
+        with open(os.path.join(self.folder, "log"), "ab") as log:
+            self.process = subprocess.Popen(self.words, cwd=self.folder, stdout=log, stderr=log, start_new_session=True)
         return self.process
+
+    def last_words(self) -> str:
+        """The end of its log."""
+        with open(os.path.join(self.folder, "log"), encoding="utf-8", errors="replace") as log:
+            return "".join(log.readlines()[-20:])
 
     def answers(self) -> bool:
         with socket.socket() as connection:

@@ -162,6 +162,17 @@ TEST(Limiter, APortsShareOfCalmIsReadOnceAndItsTimeStays) {
                                       Contains("set table open key in_web/1 data.gpt0 30")));
 }
 
+// A calm site seldom has a request inside, and the cost of its pages is learned then.
+TEST(Limiter, TheProcessorIsMeasuredWithNothingInside) {
+  const std::string answer = kHead + Line("r1", 0, 0, 4, 0) + Line("BACKEND", 0, 0, 0, 0) +
+                             "\n# table: answers, type: string\n\n# table: open, type: string\n\n";
+  std::vector<std::string> measured;
+  ASSERT_TRUE(Limiter(LimitedConfig()).Step(Time{1s}, answer, [&](const std::string& service, KindsTick&) {
+    measured.push_back(service);
+  }));
+  EXPECT_THAT(measured, ElementsAre("web"));
+}
+
 TEST(Limiter, AWorkerOfAReleasedVersionKeepsItsLimits) {
   Limiter limiter(LimitedConfig());
   const std::string answer =
