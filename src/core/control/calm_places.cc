@@ -89,7 +89,11 @@ void CalmPlaces::WatchPauses(double seconds, const LimitTick& tick, const Answer
   if (unworked_ > tick.usual + kLook) has_paused_ = true;
   const bool is_silent = tick.inside >= kQuietInside && tick.answers.Weight(tick.usual) <= 0.5;
   silence_ = is_silent ? silence_ + std::min(seconds, 2 * kLook) : 0;
-  if (silence_ > kPromptSeconds) locked_at_ = now_;
+  locked_in_ -= tick.answers.Weight(tick.usual);
+  if (silence_ > kPromptSeconds) {
+    locked_at_ = now_;
+    locked_in_ = tick.inside + tick.exempt;
+  }
 }
 
 AnswerTimes CalmPlaces::AnswerRate(double seconds) const {
@@ -186,8 +190,9 @@ void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
   const double first_rate = tick.boxes == 1 ? first_inside_ / first_took_ : 0;
   const double rate =
       is_retry() ? std::max(first_rate, WorkRate(std::max(span, first_took_), tick)) : WorkRate(span, tick);
-  const double places = std::min({kGain * needed, rate * TookMost(), cost_.RateMost(tick) * span,
-                                  kLimitMax * std::max<double>(1, tick.replicas)});
+  const double places =
+      std::min({kGain * needed, rate * TookMost(), cost_.RateMost(tick, now_ - unqueued_at_) * span,
+                kLimitMax * std::max<double>(1, tick.replicas)});
   // The first wave of answers is still coming. Behind a port, it may have waited for the requests that were let pass.
   const bool is_first_wave = places_ == 0 && (is_retry() || !tick.is_bypassed || IsAloneAndIdle(tick));
   if (is_first_wave || places > kRise * tried_) {
@@ -277,8 +282,8 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
   const bool is_slower =
       is_slower_ && stretch > kLate && AnswerRate(std::max(kSpanLeast, work_took)).count >= calm_.count;
   const double span = std::max(kSpanLeast, work_took);
-  // The answers after a lock have waited behind its backlog.
-  if (places_ == 0 && now_ < locked_at_ + kPromptSeconds) return 0;
+  // The answers after a lock have waited behind its backlog. Long polls among it are not answered soon.
+  if (places_ == 0 && locked_in_ > 0 && now_ < locked_at_ + kPromptSeconds) return 0;
   if (!is_slower && IsWorthGuessing(tick, stretch, work_took)) {
     Begin(Ground::kGuess, tick, work_took);
     Raise(tick, span, tick.inside + tick.queued);

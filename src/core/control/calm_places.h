@@ -12,7 +12,7 @@
 //
 // The replicas may have no room for that many. So they get at most what they answer in one such time plus 2.25 s.
 // With room, that raises their throughput, and with it the places. Without room, it bounds the wait inside.
-// They never get more than their processor can work off in one such time.
+// By a route, PageCost also bounds them to what the processor can work off in one such time.
 //
 // The places end when requests are refused although they have stopped rising. The refusals may have another cause, such as
 // a burst. So the places are tried again, after growing pauses, while the replicas serve clearly less than they have shown,
@@ -103,6 +103,7 @@ class CalmPlaces {
   double unworked_ = 0;     // the time with requests inside that no answer's normal time explains
   double silence_ = 0;      // for which a crowd inside has had no answer
   double locked_at_ = -kUnbounded;  // when that was last longer than any slowdown that gets places
+  double locked_in_ = 0;            // the requests that were inside then, less the answers since
   bool has_paused_ = false, has_guessed_ = false;  // since the box was last idle, or timely
   double places_ = 0;
   double tried_ = 0, proven_at_ = 0;          // the places of the last rise, and when answers show its effect

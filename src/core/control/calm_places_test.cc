@@ -296,6 +296,52 @@ TEST(CalmPlaces, AnAppThatComputesGetsPlacesWhileItsRequestsCanHaveTheProcessor)
   }
 }
 
+// The few pages of the calm seem to have cost all of the job's time.
+TEST(CalmPlaces, AJobThatHasEndedTakesNoPlacesFromASlowdown) {
+  const auto served_after = [](double job_cores) {
+    double whole = 0, visits = 0;
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+      ModelledSite site(seed);
+      site.spread = 0.3;
+      site.asset.kind = "2f";
+      site.assets = 5;
+      site.visitors = 1;
+      site.Run(60);
+      site.background_cores = job_cores;
+      site.Run(10);
+      site.background_cores = 0;
+      SlowDown({0.2, 1.5, 1}, site);
+      site.visitors = 30;
+      const ModelledSite::Seen seen = site.Run(60);
+      whole += seen.whole;
+      visits += seen.visits;
+    }
+    fmt::print("after a job of {} cores: {:.1f} % served\n", job_cores, 100 * whole / visits);
+    return whole / visits;
+  };
+  const double without_job = served_after(0);
+  EXPECT_GT(without_job, 0.9);
+  EXPECT_GT(served_after(0.95), without_job - 0.01);
+}
+
+// As a database that has restarted with a cold cache.
+TEST(CalmPlaces, ASlowdownAfterALockGetsPlacesOnceTheBacklogIsAnswered) {
+  double refused = 0, visits = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    site.spread = 0.3;
+    site.asset.kind = "2f";
+    site.assets = 5;
+    SlowDown({0.1, 0.5, 25}, site);
+    site.Stall(8);
+    site.Run(9);
+    const ModelledSite::Seen seen = site.Run(20);
+    refused += seen.Refused();
+    visits += seen.visits;
+  }
+  EXPECT_LT(refused, 0.05 * visits);
+}
+
 TEST(CalmPlaces, AGuessThatWasRightDoesNotSpoilALaterStorm) {
   double served = 0;
   for (std::uint64_t seed = 1; seed <= kSlowdownSeeds; ++seed) {

@@ -8,8 +8,8 @@
 namespace hs {
 namespace {
 
-constexpr double kBackgroundWindow = 15;                      // seconds
-constexpr double kProcessorFull = 0.9, kRequestsPart = 0.25;  // shares of the cores
+constexpr double kBackgroundWindow = 15, kUseMeasuredAfter = 2;                       // seconds
+constexpr double kProcessorFull = 0.9, kProcessorSpare = 0.75, kRequestsPart = 0.25;  // shares of the cores
 
 }  // namespace
 
@@ -32,15 +32,16 @@ double PageCost::Share() const {
   return normal_ > 0 ? std::clamp((used_ - background * measured_) / normal_, 0.0, 1.0) : 1;
 }
 
-double PageCost::RateMost(const LimitTick& tick) const {
+double PageCost::RateMost(const LimitTick& tick, double queued) const {
   const double computing = Share() * tick.usual;
   // A port's pages use the processor without being counted here.
   const bool is_known = !tick.is_bypassed && tick.cores_most > 0 && normal_ > 0 && computing > 0;
-  return is_known ? tick.cores_most / computing : std::numeric_limits<double>::infinity();
+  const bool is_refuted = queued >= kUseMeasuredAfter && tick.cores < kProcessorSpare * tick.cores_most;
+  return is_known && !is_refuted ? tick.cores_most / computing : std::numeric_limits<double>::infinity();
 }
 
-// Further requests would take the processor from work in the background.
 bool PageCost::FillsProcessor(const LimitTick& tick, double workers) const {
+  // If background work fills it, further requests would take it from that work.
   return tick.cores_most > 0 && tick.cores >= kProcessorFull * tick.cores_most &&
          workers * Share() >= kRequestsPart * tick.cores;
 }
