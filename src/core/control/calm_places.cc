@@ -73,7 +73,8 @@ void CalmPlaces::WatchWork(const LimitTick& tick, const AnswerTimes& latest) {
   const double boxes = tick.queued > 0 ? tick.boxes : 1;
   const bool is_telling =
       boxes < kBoxesCounted && !tick.is_bypassed && !tick.has_refused && !tick.shares_processor;
-  if (is_telling && IsBeyondWaiting(tick.answers.Stretch(), boxes * (tick.inside + work))) {
+  // Answers also look too late if assets have waited among them, or if the limit was cut since they came in.
+  if (is_telling && has_paused_ && IsBeyondWaiting(tick.answers.Stretch(), boxes * (tick.inside + work))) {
     is_slower_ = true;
   } else if (latest.Stretch() <= kTimely) {
     is_slower_ = false;

@@ -173,6 +173,25 @@ TEST(CalmPlaces, AStormOnAFullProcessorIsNoSlowdown) {
   }
 }
 
+// As Node, whose assets wait behind pages. The limit is cut before the storm's first requests are answered.
+TEST(CalmPlaces, AStormOnAnEventLoopIsNoSlowdown) {
+  for (const double seconds : {0.05, 0.1}) {
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+      ModelledSite site(seed);
+      site.workers = 1;
+      site.is_unfair = true;
+      site.page.seconds = seconds;
+      site.asset = {.kind = "2f", .seconds = 0.0003};
+      site.assets = 5;
+      site.spread = 0.05;
+      site.visitors = 0.1 * site.Capacity();
+      site.Run(12 + static_cast<double>(seed) / 40);
+      site.visitors = 5 * site.Capacity();
+      EXPECT_LT(site.Run(5).inside_max * seconds, 2) << seconds << " s a page, seed " << seed;
+    }
+  }
+}
+
 // Visitors reload while the database is locked.
 TEST(CalmPlaces, TheBacklogOfALockIsNoSlowdown) {
   for (std::uint64_t seed = 1; seed <= kMistakenSeeds; ++seed) {

@@ -215,6 +215,8 @@ class ModelledSite {
   void Ask(Request request, bool is_begun = false) {
     Box& box = *(request.box = &ChooseBox());
     ++counted_.arrivals;
+    if (box.tick.kinds.size() >= kOpenKindsMax && !box.tick.kinds.contains(request.path.kind))
+      request.path.kind = kFurtherKinds;
     const auto& [of_replicas, room, share] = box.limits;
     const auto known = share.orders.find(request.path.kind);
     KindOrder order = known == share.orders.end() ? KindOrder{} : known->second;

@@ -302,6 +302,11 @@ void RequestKinds::AddKinds(double now, const KindsTick& tick) {
   for (const auto& [name, measured] : tick.kinds) {
     Kind& kind = kinds_[name];
     if (measured.timed > 0 && !kind.is_timed) TakeTimeOfPort(now, tick, measured, kind);
+    // The pages that the door cannot tell apart would look like a crowd of long polls.
+    if (name == kFurtherKinds && kind.learned == 0 && usual() >= kQuickSeconds && whole_.HasNewPages()) {
+      kind.normal = usual();
+      kind.learned = kQuietInside;
+    }
     kind.seen_at = now;
     if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;
   }

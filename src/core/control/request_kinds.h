@@ -39,6 +39,10 @@ inline constexpr char kUploadMark = 'u';
 // The name of a kind of files such as style sheets and images ends with this letter.
 inline constexpr char kAssetMark = 'f';
 
+// While the doors of a box count so many kinds for all services, further ones share this name.
+inline constexpr std::size_t kOpenKindsMax = 300;
+inline constexpr std::string_view kFurtherKinds = "0";
+
 // The measurements of one kind on one box since the last look.
 struct KindTick {
   double open = 0;     // requests that are queued or in a replica now, without `streams`

@@ -65,6 +65,25 @@ TEST(WholeWork, APortMayHaveTimedOnlyTheUsualPage) {
   });
 }
 
+// The queue has more kinds than the door counts before its first pages are answered.
+TEST(WholeWork, PagesThatTheDoorCannotTellApartAreWork) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    ModelledSite site(seed);
+    site.page.seconds = 0.7;
+    site.spread = 0.1;
+    site.assets = 5;
+    site.asset.kind += kAssetMark;
+    site.paths = kEndlessPaths;
+    site.passed_visitors = 0.1 * site.Capacity();
+    site.Run(30);
+    site.timed_usual = site.page.seconds;
+    site.Bypass(12);
+    site.visitors = 40 * site.Capacity();
+    site.Run(5);
+    EXPECT_GT(ServedOfPossible(site, 20), 0.7) << "seed " << seed;
+  }
+}
+
 TEST(WholeWork, ALockInAStormEndsWithItself) {
   ExpectOnSitesWithManyPages(0.6, 0.92, [](ModelledSite& site) {
     site.Run(30);
