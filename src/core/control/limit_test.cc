@@ -408,6 +408,16 @@ TEST(QueueRoom, NobodyIsTooManyWhileTheLimitMayStillRise) {
   EXPECT_EQ(room.room(), kRoomAtFirst);
 }
 
+TEST(QueueRoom, ALimitThatGetsNoAnswersIsNotWaitedForLonger) {
+  QueueRoom room;
+  Time now{1s};
+  const QueueTick silent{.inside = 8, .queued = 19, .open = true};
+  for (int i = 0; i < 95; ++i, now += 100ms) room.Step(now, silent);
+  EXPECT_EQ(room.room(), kRoomAtFirst);
+  for (int i = 0; i < 10; ++i, now += 100ms) room.Step(now, silent);
+  EXPECT_EQ(room.room(), kRoomMin);
+}
+
 TEST(QueueRoom, SlowServicesMayBeWaitedForLongerAndDeadOnesHardly) {
   QueueRoom room;
   Time now{1s};

@@ -60,7 +60,9 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const bool is_swamped =
       tick.works_for_port &&
       (short_ || ToSeconds(silence) >= std::max(ToSeconds(kQueueDeadline), kTimely * tick.usual));
-  const bool is_overloaded = !unknown && (short_ || (!tick.open && (tick.queued > backlog || is_left)));
+  // Without answers the limit never settles.
+  const bool may_rise = tick.open && silence < kHope;
+  const bool is_overloaded = !unknown && (short_ || (!may_rise && (tick.queued > backlog || is_left)));
   short_ = stands_ && (is_overloaded || is_swamped);
   room_ = static_cast<std::uint32_t>(std::clamp<double>(room, short_ ? kRoomMin : kRoomAtFirst, kRoomMax));
   return room_;

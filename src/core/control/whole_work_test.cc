@@ -110,6 +110,23 @@ TEST(WholeWork, ALockInCalmLeavesLittleInsideTheAppAlsoBesideAScanner) {
   });
 }
 
+// Nothing refuses new pages at once, as it does a known kind that hangs. Their clients have left when the lock ends.
+TEST(WholeWork, TheQueueOfALockDoesNotFollowItsBacklogIntoTheApp) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 8;
+    site.page.seconds = 0.1;
+    site.paths = kEndlessPaths;
+    site.visitors = 0.5 * site.Capacity();
+    site.Run(12);
+    site.Stall(15);
+    site.Run(15 + 2);
+    ModelledSite::Seen after = site.Run(10);
+    EXPECT_EQ(after.Refused(), 0) << "seed " << seed;
+    EXPECT_LT(after.Quantile(1), 1) << "seed " << seed;
+  }
+}
+
 TEST(WholeWork, KnownPagesThatAllHangGetPlacesAtThePaceOfOne) {
   ModelledSite site;
   site.paths = 20;
