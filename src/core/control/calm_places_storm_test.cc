@@ -125,6 +125,31 @@ TEST(CalmPlaces, AStormBehindABusyPortIsNoSlowdown) {
   }
 }
 
+// As WordPress on a part of a core, into which three ports have let seconds of work.
+TEST(CalmPlaces, FewPagesFollowThoseThatAPortHasLetPass) {
+  for (const double quota : {0.3, 0.6}) {
+    for (std::uint64_t seed = 1; seed <= 2 * kMistakenSeeds; ++seed) {
+      SCOPED_TRACE(fmt::format("{} cores, seed {}", quota, seed));
+      ModelledSite site(seed);
+      site.workers = 1;
+      site.computes = true;
+      site.quota = quota;
+      site.page.seconds = 0.04;
+      site.spread = 0.3;
+      const double capacity = quota * site.Capacity();
+      const double passed = std::floor((3 + static_cast<double>(seed % 4)) * capacity);
+      site.Run(12);
+      site.Bypass(static_cast<std::size_t>(passed));
+      site.Run(1.05);
+      site.timed_page = site.timed_usual = site.page.seconds;
+      site.passed_visitors = 0.1 * capacity;
+      site.visitors = 5 * capacity;
+      EXPECT_LE(site.Run(4).inside_max, passed + 6);
+      EXPECT_GT(site.Run(20).whole, 0.85 * 20 * capacity);
+    }
+  }
+}
+
 TEST(CalmPlaces, AShortLockEarlyInAStormStartsNoRetry) {
   for (std::uint64_t seed = 1; seed <= kMistakenSeeds; ++seed) {
     ModelledSite site(seed);

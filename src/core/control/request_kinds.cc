@@ -32,6 +32,10 @@ constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
 
 }  // namespace
 
+bool KindsTick::IsBypassed() const {
+  return timed > 0 || std::ranges::any_of(kinds, [](const auto& kind) { return kind.second.timed > 0; });
+}
+
 double RequestKinds::usual() const { return normal_sum_ > 0 ? normal_squares_ / normal_sum_ : 0; }
 
 bool RequestKinds::Lasts(const std::string& kind) const {
@@ -61,6 +65,7 @@ AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick
     const double fade = std::exp(-(answers.count + late) / (2 * kLearnedMax));
     kind.calm_prompt = kind.calm_prompt * fade + answers.count;
     kind.calm_late = kind.calm_late * fade + late;
+    kind.is_settled = kind.is_settled || (kind.learned > 0 && now - kind.first_at > 2 * kStaysAfter);
   }
   return answers;
 }
@@ -176,9 +181,9 @@ void RequestKinds::FindFilesThatKeepPagesOut(double now) {
   }
 }
 
-bool RequestKinds::Kind::IsMostlyWork(double now) const {
-  return calm_prompt >= kQuietInside && std::max(normal, former) >= kQuickSeconds &&
-         now - first_at > 2 * kStaysAfter && calm_late <= kLateShare * calm_prompt;
+bool RequestKinds::Kind::IsMostlyWork() const {
+  return calm_prompt >= kQuietInside && std::max(normal, former) >= kQuickSeconds && is_settled &&
+         calm_late <= kLateShare * calm_prompt;
 }
 
 double RequestKinds::Kind::Stayed(double now, double seconds) const {
@@ -213,9 +218,12 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
   if (kind.is_lone || (kind.is_scattered && whole_.IsBusy()))
     presumed_after = std::max(presumed_after, whole_.late_page_takes());
   const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
-  const bool is_overtaken = stays && prompt.took < prompt.count * kPromptSeconds / 4;
-  // Not every app serves its backlog in order.
-  kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork(now)));
+  bool is_overtaken = stays && prompt.took < prompt.count * kPromptSeconds / 4;
+  kind.overtaken_at = stays ? std::min(kind.overtaken_at, is_overtaken ? now : kNever) : kNever;
+  // Not every app serves its backlog in order. But a backlog leaves once answers come, and long polls stay.
+  if (IsContended() && kind.normal >= kQuickSeconds && !kind.IsMostlyWork())
+    is_overtaken = now - kind.overtaken_at >= kStaysAfter;
+  kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
   // A role is refuted only when its requests have had the time to stay.
   if (stays || kind.role == Role::kWork) kind.stayed_at = now;
   kind.refuting = now - kind.stayed_at < 2 * kStaysAfter ? 0 : kind.refuting + prompt.count;
@@ -251,7 +259,7 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
 
 void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick, double prompt,
                                Kind& kind) const {
-  const bool lasts = kind.role != Role::kWork, is_work = !lasts || kind.IsMostlyWork(now);
+  const bool lasts = kind.role != Role::kWork, is_work = !lasts || kind.IsMostlyWork();
   const bool is_answered = now - kind.prompt_at < std::max(1.0, kGain * kind.normal);
   if (lasts) kind.usual_open *= std::exp(-seconds / kOpenMemory * (tick.open > 0));
   if (lasts && (is_work ? is_answered && !IsContended() : now - queued_at_ > kStaysAfter))
@@ -274,8 +282,9 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
   const double pace = (stuck < stuck_ && whole_.unserved() >= 1 ? stuck / stuck_ : 1) / pause;
   // Each further place then lets a request in, which the replicas must work off when the hang ends.
   const bool trickles = kind.stalled && kind.places + kQuietInside >= stuck;
-  kind.places =
-      std::min(stuck, kind.places + (silence >= wait ? seconds * pace / (trickles ? kTricklePauses : 1) : 0));
+  // The first pages of an overflow share the processor with seconds of work that the port has let pass.
+  const bool hangs = silence >= wait && (!works_for_port_ || kind.levels.Standing(now, kPromptSeconds) > 0);
+  kind.places = std::min(stuck, kind.places + (hangs ? seconds * pace / (trickles ? kTricklePauses : 1) : 0));
   if (lasts) kind.places = std::max(kind.places, std::min(tick.open, UsualPlaces(kind.usual_open)));
   const double deadline = std::max(ToSeconds(kQueueDeadline), wait);
   kind.stalled = stuck > 0 && silence >= deadline && kind.levels.Standing(now, deadline) > 0 &&
@@ -414,6 +423,7 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
 KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused) {
   const double now = ToSeconds(time - Time{});
   has_refused_ = has_refused;
+  works_for_port_ = tick.IsBypassed() && tick.SharesProcessor();
   const double seconds = looked_at_ == 0 ? 0 : std::max(0.0, now - looked_at_);
   looked_at_ = now;
   (tick.queued > 0 ? queued_at_ : unqueued_at_) = now;
@@ -450,7 +460,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     const AnswerTimes work = WorkAmong(answers, measured, kind);
     share.answers.Add(work);
     if (work.count > 0) normal_squares += work.normal * work.normal / work.count;
-    if (kind.role == Role::kWork || kind.IsMostlyWork(now)) slowest = std::max(slowest, kind.normal);
+    if (kind.role == Role::kWork || kind.IsMostlyWork()) slowest = std::max(slowest, kind.normal);
     // Where each page has a path of its own, a queue of new kinds pushes the known ones out.
     if (kind.role == Role::kWork && kind.learned == 0 && measured.open > 0) slowest = kPromptSeconds;
     if (kind.stalled) queued_at_ = now;  // Its requests are refused instead.
@@ -476,7 +486,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   }
   // After a deploy of a quicker version, the sums remember times that no kind has any more.
   if (slowest > 0 && usual() > slowest) normal_squares_ = normal_sum_ * slowest;
-  first_work_at_ = usual() < kQuickSeconds ? 1e18 : std::min(first_work_at_, now);
+  first_work_at_ = usual() < kQuickSeconds ? kNever : std::min(first_work_at_, now);
   pace_ = pace_ * std::exp(-seconds) + share.answers.count;
   busy_ = busy_ * std::exp(-seconds) + share.answers.normal;
   share.plain = pace_ >= kPlainPace && usual() < kPlainSeconds && share.places == 0 && !waiting;

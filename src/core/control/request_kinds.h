@@ -72,6 +72,8 @@ struct KindsTick {
   bool Computes() const { return cores >= 0.05; }
   // Returns whether requests may be waiting for each other's processor.
   bool SharesProcessor() const { return cores >= 0.25; }
+  // Returns whether a published port has let requests in before these.
+  bool IsBypassed() const;
 };
 
 // How the door treats the requests of one kind.
@@ -110,6 +112,7 @@ class RequestKinds {
   std::optional<std::string> Exchange(Time now, std::string_view stored);
 
  private:
+  static constexpr double kNever = 1e18;
   enum class Role : std::uint8_t {
     kWork,
     kHolds,  // Its open requests get places of their own, on a presumption that the next answers can refute.
@@ -132,6 +135,7 @@ class RequestKinds {
     bool is_lone = false;       // It has fewer than kQuietInside requests.
     bool is_scattered = false;  // It is lone, or a small part of the open work.
     bool is_doubted = false;    // It was presumed to last while lone, and no page has passed it since.
+    bool is_settled = false;    // Calm has lasted long enough to show its late answers.
     bool overtaken = false;
     bool stalled = false;
     bool kept_pages_out = false;    // in the present overload
@@ -148,13 +152,14 @@ class RequestKinds {
     double late_at = -1e9;
     double streamed_at = -1e9;  // when most of its answers last became streams
     double failed_at = -1e9;
+    double overtaken_at = kNever;  // when a quick answer first passed the requests that still stay
 
     // Returns how many requests have been open for so long, at least.
     double Stayed(double now, double seconds) const;
     // Returns how many have been open for many normal times.
     double Stuck(double now) const;
     // Returns whether calm has shown that nearly all its requests are work. A backlog of those looks like long polls.
-    bool IsMostlyWork(double now) const;
+    bool IsMostlyWork() const;
   };
 
   static constexpr double kQuickSeconds = 0.01;
@@ -201,11 +206,12 @@ class RequestKinds {
   bool was_plain_ = false;
   bool has_refused_ = false;
   bool quick_at_work_ = false;
+  bool works_for_port_ = false;  // as in QueueTick
   double looked_at_ = 0;
   double queued_at_ = -1e9, unqueued_at_ = 0;
-  double first_work_at_ = 1e18;  // since when the usual time is that of work
-  double held_up_at_ = -1e9;     // when requests may last have waited behind other work
-  double worked_at_ = -1e9;      // when work was last answered
+  double first_work_at_ = kNever;  // since when the usual time is that of work
+  double held_up_at_ = -1e9;       // when requests may last have waited behind other work
+  double worked_at_ = -1e9;        // when work was last answered
 
   std::string adopted_;
   double exchanged_at_ = 0;

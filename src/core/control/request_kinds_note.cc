@@ -31,7 +31,7 @@ std::string RequestKinds::Text() const {
     if (!IsKindName(name) || (kind.learned < kQuietInside && !lasts)) continue;
     text += fmt::format("{} {:.0f} {:.0f}", name, kind.learned > 0 ? kind.normal * 1e6 : -1,
                         lasts ? kind.usual_open : -1);
-    text += lasts && kind.IsMostlyWork(looked_at_) ? fmt::format(" {}\n", kMostlyWork) : "\n";
+    text += lasts && kind.IsMostlyWork() ? fmt::format(" {}\n", kMostlyWork) : "\n";
   }
   return text;
 }
@@ -55,6 +55,7 @@ void RequestKinds::Adopt(std::string_view text) {
     // A new version or another box may take another time, so a few answers outweigh this one.
     kind.normal = normal;
     kind.learned = kind.calm_prompt = kQuietInside;
+    kind.is_settled = true;
   }
 }
 

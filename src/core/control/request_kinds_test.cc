@@ -197,6 +197,33 @@ TEST(RequestKinds, PagesThatShareAProcessorAreWorkAlsoUnderANewPath) {
   }
 }
 
+// As Apache, which answers on an open connection while new ones wait for a process.
+TEST(RequestKinds, PagesWithoutACalmAreNoLongPollsIfTheirBacklogIsServedOutOfOrder) {
+  for (const bool by_port : {false, true}) {
+    for (const bool computes : {false, true}) {
+      int lasting = 0;
+      for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        ModelledSite site(seed);
+        site.is_unfair = true;
+        site.computes = computes;
+        site.spread = 0.3;
+        if (by_port) {
+          site.timed_page = site.timed_usual = site.page.seconds;
+        } else {
+          CalmDown(site);
+          site.page.kind = "9";
+        }
+        site.visitors = 5 * site.Capacity();
+        site.Run(5 + static_cast<double>(seed % 10));
+        site.Stall(8);
+        site.Run(25);
+        lasting += site.kinds().Lasts(site.page.kind);
+      }
+      EXPECT_EQ(lasting, 0) << "port " << by_port << ", computes " << computes;
+    }
+  }
+}
+
 TEST(RequestKinds, NewLongPollsAreFoundOnceThePagesBeforeThemHaveLeftTheProcessor) {
   ModelledSite site;
   site.computes = true;
@@ -275,6 +302,22 @@ TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
       ExpectPollsBesideHandshakes(seconds, first_clients);
     }
   }
+}
+
+TEST(RequestKinds, TheHandshakesOfAFewSecondsDoNotMakeACrowdOfLongPollsWork) {
+  ModelledSite site;
+  CalmDown(site);
+  const SitePath handshake{.kind = kPoll.kind, .seconds = 0.04, .needs_worker = false};
+  const auto connect = [&](double clients, double seconds) {
+    site.Come(handshake, 1);
+    site.Come(kPoll, static_cast<int>(clients));
+    return std::min(clients, site.Run(seconds).refused[kPoll.kind]);
+  };
+  for (int i = 0; i < 6; ++i) connect(1, 0.5);
+  for (int i = 0; i < 200; ++i) connect(5, 0.1);
+  double refused = 0;
+  for (int i = 0; i < 100; ++i) refused += connect(5, 0.1);
+  EXPECT_EQ(refused, 0);
 }
 
 TEST(RequestKinds, AnAppThatSendsItsHeadersBeforeItWorksIsStillProtected) {

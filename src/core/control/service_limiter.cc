@@ -11,20 +11,18 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
   // A burst of a rare and slow kind cannot be answered in the usual time.
   if (tick.queued > 0 && share.slow.count > (tick.inside + tick.queued - share.places) / 3)
     usual = std::max(usual, share.slow.normal / std::max(1.0, share.slow.count));
-  return {
-      .answers = share.answers,
-      .inside = std::max(0.0, tick.inside - share.places),
-      .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
-      .usual = usual,
-      .computes = tick.Computes(),
-      .shares_processor = tick.SharesProcessor(),
-      .is_bypassed = tick.timed > 0 ||
-                     std::ranges::any_of(tick.kinds, [](const auto& kind) { return kind.second.timed > 0; }),
-      .cores = tick.cores,
-      .cores_most = tick.cores_most,
-      .calm_share = tick.calm_share,
-      .exempt = share.places,
-      .boxes = tick.boxes};
+  return {.answers = share.answers,
+          .inside = std::max(0.0, tick.inside - share.places),
+          .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
+          .usual = usual,
+          .computes = tick.Computes(),
+          .shares_processor = tick.SharesProcessor(),
+          .is_bypassed = tick.IsBypassed(),
+          .cores = tick.cores,
+          .cores_most = tick.cores_most,
+          .calm_share = tick.calm_share,
+          .exempt = share.places,
+          .boxes = tick.boxes};
 }
 
 // Returns what the room of the queue follows. Quick requests make no backlog.
