@@ -103,10 +103,9 @@ void ConcurrencyLimit::Calm(const LimitTick& tick) {
   const bool may_be_full = tick.is_bypassed || (tick.usual == 0 && tick.inside == 0);
   const double least = may_be_full ? kCalmLeast / 2 : kCalmLeast;
   // That port has already let in the work of the calm.
-  const bool works_for_port = tick.is_bypassed && tick.shares_processor;
-  const double unproven = tick.usual > 0 && !works_for_port
-                              ? std::clamp<double>(kCalmWork / tick.usual, least, kLimitAtFirst)
-                              : least;
+  const bool is_filled = tick.is_bypassed && IsProcessorFull(tick.cores, tick.cores_most);
+  const double unproven =
+      tick.usual > 0 && !is_filled ? std::clamp<double>(kCalmWork / tick.usual, least, kLimitAtFirst) : least;
   limit_ =
       std::max({unproven * (tick.has_refused ? 1 : std::min<double>(tick.replicas, kCalmReplicas)), proven_,
                 kGain * tick.replicas, Wanted(round_), std::min(limit_, 1.25 * tick.inside + 4)});

@@ -57,6 +57,11 @@ struct LimitTick {
   bool refuses = false;           // The queue is short now.
 };
 
+// `cores_most` is as in KindsTick.
+inline bool IsProcessorFull(double cores, double cores_most) {
+  return cores_most > 0 && cores >= 0.9 * cores_most;
+}
+
 // Saturated replicas have at least one busy worker. Returns whether answers are too late for so many requests to share it.
 inline bool IsBeyondWaiting(double stretch, double requests) { return stretch > std::max(kLate, requests); }
 

@@ -8,8 +8,8 @@
 namespace hs {
 namespace {
 
-constexpr double kBackgroundWindow = 15, kUseMeasuredAfter = 2;                       // seconds
-constexpr double kProcessorFull = 0.9, kProcessorSpare = 0.75, kRequestsPart = 0.25;  // shares of the cores
+constexpr double kBackgroundWindow = 15, kUseMeasuredAfter = 2;  // seconds
+constexpr double kProcessorSpare = 0.75, kRequestsPart = 0.25;   // shares of the cores
 
 }  // namespace
 
@@ -42,8 +42,7 @@ double PageCost::RateMost(const LimitTick& tick, double queued) const {
 
 bool PageCost::FillsProcessor(const LimitTick& tick, double workers) const {
   // If background work fills it, further requests would take it from that work.
-  return tick.cores_most > 0 && tick.cores >= kProcessorFull * tick.cores_most &&
-         workers * Share() >= kRequestsPart * tick.cores;
+  return IsProcessorFull(tick.cores, tick.cores_most) && workers * Share() >= kRequestsPart * tick.cores;
 }
 
 }  // namespace hs

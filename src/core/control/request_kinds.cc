@@ -27,6 +27,7 @@ constexpr double kUsualMemory = 60;
 constexpr double kFormerMemory = 600;
 constexpr double kBusyLeast = 0.75;  // workers
 constexpr double kLateShare = 0.1;   // of a kind's answers, from which on it is not mostly work
+constexpr double kSettledAfter = 3;
 constexpr double kOpenMemory = 3600;
 constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
 
@@ -52,7 +53,7 @@ AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick
   const bool were_late = answers.took > kPromptSeconds * answers.count;
   if (were_late) answers = {};
   if (were_late || tick.late > 0) kind.late_at = now;
-  if (answers.count > 0) kind.prompt_at = now;
+  if (answers.count > 0 && std::exchange(kind.prompt_at, now) < 0) kind.first_at = now;
   if (tick.failed.count > 0) kind.failed_at = now;
   kind.latest.Scale(std::exp(-seconds / kStaysAfter));
   kind.latest.Add(answers);
@@ -61,13 +62,26 @@ AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick
                  (2 * answers.took + kPromptSeconds * late) / kFlowMemory;
   // While pages fail at once, their few late answers would make them look like long polls.
   const bool fails = kind.failed_at > kind.prompt_at && now - kind.failed_at < kStaysAfter;
-  if (!IsContended() && !fails) {
-    const double fade = std::exp(-(answers.count + late) / (2 * kLearnedMax));
-    kind.calm_prompt = kind.calm_prompt * fade + answers.count;
-    kind.calm_late = kind.calm_late * fade + late;
-    kind.is_settled = kind.is_settled || (kind.learned > 0 && now - kind.first_at > 2 * kStaysAfter);
-  }
+  if (!fails) WeighLateness(now, answers.count, late, kind);
   return answers;
+}
+
+void RequestKinds::WeighLateness(double now, double prompt, double late, Kind& kind) const {
+  if (IsContended()) {
+    if (kind.role != Role::kWork && !kind.IsMostlyWork()) return;
+    // The late answers of a lock come together, and count once. Those of long polls go on between prompt ones.
+    const bool goes_on = late > 0 && now - kind.weighed_at >= kStaysAfter && kind.prompt_at > kind.weighed_at;
+    late = goes_on ? 1 : 0;
+  }
+  if (late > 0) kind.weighed_at = now;
+  const double fade = std::exp(-(prompt + late) / (2 * kLearnedMax));
+  kind.prompt_count = kind.prompt_count * fade + prompt;
+  kind.late_count = kind.late_count * fade + late;
+  // Requests that stay have yet to be counted.
+  const bool is_counted =
+      kind.prompt_count >= kQuietInside && kind.Stayed(now, kStuckAfter) <= kLateShare * kind.prompt_count;
+  kind.counted_since = is_counted ? std::min(kind.counted_since, now) : kNever;
+  kind.is_settled = kind.is_settled || now - kind.counted_since >= kSettledAfter;
 }
 
 // Work that is answered in its known normal time keeps no other request waiting.
@@ -96,11 +110,9 @@ double RequestKinds::GuessNormal(const Kind& kind, bool is_asset) const {
 void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting,
                                bool is_asset, Kind& kind) {
   const double mean = answers.took / answers.count;
-  if (kind.learned == 0) {
-    kind.first_at = now;
-    if (now - std::exchange(held_up_at_, now) > mean / 2 && first_work_at_ < now && !kind.is_scattered)
-      kind.unhindered = mean;
-  }
+  if (kind.learned == 0 && now - std::exchange(held_up_at_, now) > mean / 2 && first_work_at_ < now &&
+      !kind.is_scattered)
+    kind.unhindered = mean;
   // Requests that waited for the first ones take twice as long. Later ones that are as quick in a crowd show room for it.
   const bool is_first = now - kind.first_at <= (kind.unhindered > 0 ? 0.8 * kind.unhindered : 1);
   if (now - kind.first_at > kind.unhindered && mean < kTimely * kind.unhindered &&
@@ -182,8 +194,8 @@ void RequestKinds::FindFilesThatKeepPagesOut(double now) {
 }
 
 bool RequestKinds::Kind::IsMostlyWork() const {
-  return calm_prompt >= kQuietInside && std::max(normal, former) >= kQuickSeconds && is_settled &&
-         calm_late <= kLateShare * calm_prompt;
+  return prompt_count >= kQuietInside && std::max(normal, former) >= kQuickSeconds && is_settled &&
+         late_count <= kLateShare * prompt_count;
 }
 
 double RequestKinds::Kind::Stayed(double now, double seconds) const {
@@ -218,11 +230,10 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
   if (kind.is_lone || (kind.is_scattered && whole_.IsBusy()))
     presumed_after = std::max(presumed_after, whole_.late_page_takes());
   const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
-  bool is_overtaken = stays && prompt.took < prompt.count * kPromptSeconds / 4;
-  kind.overtaken_at = stays ? std::min(kind.overtaken_at, is_overtaken ? now : kNever) : kNever;
-  // Not every app serves its backlog in order. But a backlog leaves once answers come, and long polls stay.
-  if (IsContended() && kind.normal >= kQuickSeconds && !kind.IsMostlyWork())
-    is_overtaken = now - kind.overtaken_at >= kStaysAfter;
+  // Not every app serves its backlog in order. A port may have let seconds of it in.
+  const bool may_be_backlog = IsContended() && kind.is_timed && kind.normal >= kQuickSeconds &&
+                              !kind.is_settled && now - kind.first_at <= 2 * kStaysAfter;
+  const bool is_overtaken = stays && !may_be_backlog && prompt.took < prompt.count * kPromptSeconds / 4;
   kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
   // A role is refuted only when its requests have had the time to stay.
   if (stays || kind.role == Role::kWork) kind.stayed_at = now;
@@ -283,7 +294,8 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
   // Each further place then lets a request in, which the replicas must work off when the hang ends.
   const bool trickles = kind.stalled && kind.places + kQuietInside >= stuck;
   // The first pages of an overflow share the processor with seconds of work that the port has let pass.
-  const bool hangs = silence >= wait && (!works_for_port_ || kind.levels.Standing(now, kPromptSeconds) > 0);
+  const bool hangs =
+      silence >= wait && (!is_filled_by_port_ || kind.levels.Standing(now, kPromptSeconds) > 0);
   kind.places = std::min(stuck, kind.places + (hangs ? seconds * pace / (trickles ? kTricklePauses : 1) : 0));
   if (lasts) kind.places = std::max(kind.places, std::min(tick.open, UsualPlaces(kind.usual_open)));
   const double deadline = std::max(ToSeconds(kQueueDeadline), wait);
@@ -423,7 +435,7 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
 KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused) {
   const double now = ToSeconds(time - Time{});
   has_refused_ = has_refused;
-  works_for_port_ = tick.IsBypassed() && tick.SharesProcessor();
+  is_filled_by_port_ = tick.IsBypassed() && IsProcessorFull(tick.cores, tick.cores_most);
   const double seconds = looked_at_ == 0 ? 0 : std::max(0.0, now - looked_at_);
   looked_at_ = now;
   (tick.queued > 0 ? queued_at_ : unqueued_at_) = now;

@@ -125,8 +125,8 @@ class RequestKinds {
     double weight = 1;   // the mean weight of those answers
     double unhindered =
         0;  // the time of its first answers if nothing held them up, until the app shows room for a crowd
-    double former = 0;                      // the highest `normal` of the last minutes
-    double calm_prompt = 0, calm_late = 0;  // about its last 64 answers outside an overload
+    double former = 0;                        // the highest `normal` of the last minutes
+    double prompt_count = 0, late_count = 0;  // about its last 64 answers
     double usual_open = 0;
     double inside = 0;  // an estimate of its requests in the replicas
     double streams = 0;
@@ -135,7 +135,7 @@ class RequestKinds {
     bool is_lone = false;       // It has fewer than kQuietInside requests.
     bool is_scattered = false;  // It is lone, or a small part of the open work.
     bool is_doubted = false;    // It was presumed to last while lone, and no page has passed it since.
-    bool is_settled = false;    // Calm has lasted long enough to show its late answers.
+    bool is_settled = false;    // For some seconds, few of its requests were missing in those counts.
     bool overtaken = false;
     bool stalled = false;
     bool kept_pages_out = false;    // in the present overload
@@ -152,13 +152,14 @@ class RequestKinds {
     double late_at = -1e9;
     double streamed_at = -1e9;  // when most of its answers last became streams
     double failed_at = -1e9;
-    double overtaken_at = kNever;  // when a quick answer first passed the requests that still stay
+    double counted_since = kNever;  // since when few of its requests have stayed
+    double weighed_at = -1e9;       // when `late_count` last grew
 
     // Returns how many requests have been open for so long, at least.
     double Stayed(double now, double seconds) const;
     // Returns how many have been open for many normal times.
     double Stuck(double now) const;
-    // Returns whether calm has shown that nearly all its requests are work. A backlog of those looks like long polls.
+    // Returns whether nearly all its requests are known to be work. A backlog of those looks like long polls.
     bool IsMostlyWork() const;
   };
 
@@ -170,6 +171,7 @@ class RequestKinds {
   void EstimateInside(double now, const KindsTick& tick);
   void CompareKinds(double now, const KindsTick& tick);
   AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
+  void WeighLateness(double now, double prompt, double late, Kind& kind) const;
   bool MayHoldUpOthers(const KindsTick& tick) const;
   double GuessNormal(const Kind& kind, bool is_asset) const;
   void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
@@ -206,7 +208,7 @@ class RequestKinds {
   bool was_plain_ = false;
   bool has_refused_ = false;
   bool quick_at_work_ = false;
-  bool works_for_port_ = false;  // as in QueueTick
+  bool is_filled_by_port_ = false;  // The processor is full, and a published port has let requests in.
   double looked_at_ = 0;
   double queued_at_ = -1e9, unqueued_at_ = 0;
   double first_work_at_ = kNever;  // since when the usual time is that of work

@@ -10,6 +10,7 @@ namespace hs {
 namespace {
 
 constexpr double kStorePauseFirst = 5, kStorePauseMax = 1800;  // seconds
+constexpr double kStoredAnswers = 32;  // The late answers of one lock must not outweigh a note.
 constexpr std::string_view kUsualName = "usual";
 constexpr std::string_view kMostlyWork = "work";
 
@@ -47,14 +48,15 @@ void RequestKinds::Adopt(std::string_view text) {
     Kind& kind = kinds_[std::string(words[0])];
     if (usual_open >= 0) {
       if (kind.role == Role::kWork && words.back() != kMostlyWork)
-        kind.calm_late = std::max(kind.calm_late, kQuietInside);
+        kind.late_count = std::max(kind.late_count, kQuietInside);
       kind.role = std::max(kind.role, Role::kHolds);
       kind.usual_open = std::max(kind.usual_open, std::min<double>(usual_open, kLimitMax));
     }
     if (normal_us < 0 || kind.learned >= kQuietInside) continue;
     // A new version or another box may take another time, so a few answers outweigh this one.
     kind.normal = normal;
-    kind.learned = kind.calm_prompt = kQuietInside;
+    kind.learned = kQuietInside;
+    kind.prompt_count = kind.late_count > 0 ? kQuietInside : kStoredAnswers;
     kind.is_settled = true;
   }
 }
@@ -68,7 +70,7 @@ bool RequestKinds::IsWorthStoring(std::string_view stored) const {
     const Kind& kind = entry.second;
     const auto old = before.kinds_.find(entry.first);
     if (old == before.kinds_.end()) return has_work || kind.role != Role::kWork;
-    return kind.role != old->second.role || kind.calm_late != old->second.calm_late ||
+    return kind.role != old->second.role || kind.late_count != old->second.late_count ||
            std::max(kind.normal, old->second.normal) >
                3 * std::min(kind.normal, old->second.normal) + kQuickSeconds ||
            kind.usual_open > UsualPlaces(old->second.usual_open);

@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <functional>
+#include <set>
+
 #include "core/control/door_model_test.h"
 
 namespace hs {
@@ -224,6 +227,20 @@ TEST(RequestKinds, PagesWithoutACalmAreNoLongPollsIfTheirBacklogIsServedOutOfOrd
   }
 }
 
+TEST(RequestKinds, AQuickAnswerAmidTheBacklogOfAPortProvesNoLongPoll) {
+  RequestKinds kinds;
+  Time now{1s};
+  KindsTick tick{.kinds = {{"1", {.open = 60, .timed = 0.1}}}, .inside = 8, .queued = 52};
+  for (int look = 0; look < 90; ++look) {
+    KindTick& page = tick.kinds["1"];
+    page.prompt = look == 55;
+    page.seconds = 0.5 * page.prompt;
+    page.late = look > 60 && look % 10 == 0;
+    EXPECT_LT(kinds.Step(now += 100ms, tick).places, 9) << "look " << look;
+  }
+  EXPECT_FALSE(kinds.Lasts("1"));
+}
+
 TEST(RequestKinds, NewLongPollsAreFoundOnceThePagesBeforeThemHaveLeftTheProcessor) {
   ModelledSite site;
   site.computes = true;
@@ -304,20 +321,50 @@ TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
   }
 }
 
-TEST(RequestKinds, TheHandshakesOfAFewSecondsDoNotMakeACrowdOfLongPollsWork) {
-  ModelledSite site;
-  CalmDown(site);
-  const SitePath handshake{.kind = kPoll.kind, .seconds = 0.04, .needs_worker = false};
-  const auto connect = [&](double clients, double seconds) {
-    site.Come(handshake, 1);
-    site.Come(kPoll, static_cast<int>(clients));
-    return std::min(clients, site.Run(seconds).refused[kPoll.kind]);
-  };
-  for (int i = 0; i < 6; ++i) connect(1, 0.5);
-  for (int i = 0; i < 200; ++i) connect(5, 0.1);
-  double refused = 0;
-  for (int i = 0; i < 100; ++i) refused += connect(5, 0.1);
-  EXPECT_EQ(refused, 0);
+// Clients connect at the rate of `each_second`, and try again a second after a refusal. Returns whether requests are still
+// refused a minute later, although the app has room.
+bool LocksOut(ModelledSite& site, int clients, int each_second, const std::function<void()>& connect) {
+  std::multiset<double> due;
+  for (int i = 0; i < clients; ++i) due.insert(site.now + 1.0 * i / each_second);
+  double refused_late = 0;
+  for (int step = 0; step < 1600; ++step) {
+    for (; !due.empty() && *due.begin() <= site.now; due.erase(due.begin())) connect();
+    ModelledSite::Seen seen = site.Run(0.05);
+    for (int i = 0; i < seen.refused[kChat.kind] && std::ssize(due) < clients; ++i) due.insert(site.now + 1);
+    if (step >= 1200) refused_late += seen.Refused();
+  }
+  return refused_late > 0;
+}
+
+// As socket.io. The polls of the first clients have yet to end.
+TEST(RequestKinds, HandshakesDoNotMakeTheLongPollsOfTheirKindWork) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    ModelledSite site(seed);
+    site.page.seconds = 0.02;
+    site.visitors = 10;
+    const auto connect = [&] {
+      site.Come({.kind = kChat.kind, .seconds = 0.03, .needs_worker = false}, 1);
+      site.Come({.kind = kChat.kind, .seconds = 25, .needs_worker = false, .repeats = true}, 1);
+    };
+    site.Run(12);
+    connect();
+    connect();
+    site.Run(18);
+    EXPECT_FALSE(LocksOut(site, 200, 20, connect)) << "seed " << seed;
+  }
+}
+
+TEST(RequestKinds, NewLongPollsThatAreOftenAnsweredEarlySeldomStayWork) {
+  int locked_out = 0;
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    ModelledSite site(seed);
+    site.page.seconds = 0.02;
+    site.visitors = 10;
+    site.Run(12);
+    locked_out += LocksOut(site, 160, 8, [&] { site.Come(kChat, 1); });
+  }
+  fmt::print("{} of 40 sites still refuse after a minute\n", locked_out);
+  EXPECT_LE(locked_out, 10);
 }
 
 TEST(RequestKinds, AnAppThatSendsItsHeadersBeforeItWorksIsStillProtected) {
