@@ -125,12 +125,7 @@ void AuditHost::Send(AuditCopier::Send send) {
 
 void AuditHost::Call(NodeId node, HttpCall call, std::function<void(std::string)> done) {
   call.silence_max = kAuditCallSilence;
-  // A collector also ends when the loop is destroyed.
-  auto sink =
-      std::make_shared<Collector>([alive = std::weak_ptr(alive_), done = std::move(done)](std::string text) {
-        if (!alive.expired()) done(std::move(text));
-      });
-  transport_.Call(node, std::move(call), std::move(sink));
+  transport_.Call(node, std::move(call), std::make_shared<Collector>(std::move(done)));
 }
 
 void AuditHost::Copy(const CopyAuditCommand& command, std::function<void(ApiResponse)> done) {

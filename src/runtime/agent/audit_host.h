@@ -45,7 +45,6 @@ class AuditHost {
   Time scan_at_{};
   Time scans_until_{};
   bool scanning_ = false;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
 
   AuditFolder folder_;  // these two belong to `disk_`
   bool disk_fails_ = false;

@@ -139,10 +139,7 @@ void RecordHost::Trim() {
 
 void RecordHost::SendCopies() {
   for (AuditCopier::Send& due : replicator_.copier().Step(ReadClocks().mono, box_.node().Members())) {
-    // A collector also ends when the loop is destroyed.
-    const auto answered = [this, alive = std::weak_ptr(alive_),
-                           number = due.number](const std::string& receipt) {
-      if (alive.expired()) return;
+    const auto answered = [this, number = due.number](const std::string& receipt) {
       replicator_.copier().Answered(ReadClocks().mono, number, DecodeAuditReceipt(receipt));
       SendCopies();
     };

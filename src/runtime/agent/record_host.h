@@ -49,7 +49,6 @@ class RecordHost {
   bool write_fails_ = false;
   Time trim_at_{};
   Time shortage_report_at_{};
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
 
   record::Writer writer_{folder_};  // belongs to `disk_`
   boost::asio::thread_pool disk_{1};

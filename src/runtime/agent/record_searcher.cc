@@ -87,9 +87,7 @@ void RecordSearcher::AskNext(const std::shared_ptr<Search>& search) {
     search->AddGapOf(name);
     return AskNext(search);
   }
-  // A collector also ends when the loop is destroyed.
-  auto answered = [this, alive = std::weak_ptr(alive_), search, box, name, asked_at](std::string bytes) {
-    if (alive.expired()) return;
+  auto answered = [this, search, box, name, asked_at](std::string bytes) {
     const Time now = ReadClocks().mono;
     if (bytes.empty() && now >= asked_at + kRecordConnectWait) skipped_until_[box] = now + kRecordSkipTime;
     Offload(

@@ -33,8 +33,7 @@ class RecordSearcher {
   Transport& transport_;
   const NodeId self_;
   const record::Folder folder_;
-  std::map<NodeId, Time> skipped_until_;  // boxes that did not answer
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
+  std::map<NodeId, Time> skipped_until_;            // boxes that did not answer
   std::optional<boost::asio::thread_pool> thread_;  // from the first search on
 };
 

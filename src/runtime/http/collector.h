@@ -13,10 +13,10 @@ class Collector final : public ByteSink {
  public:
   static constexpr std::size_t kBytesMax = 4 << 20;
 
-  // Called once, with what came; empty when that was nothing or too much.
+  // Called once, with what came; empty when that was nothing or too much. Never called for a request that is destroyed
+  // with its loop, since the caller is gone by then.
   explicit Collector(std::function<void(std::string)> done, std::size_t bytes_max = kBytesMax)
       : done_(std::move(done)), bytes_max_(bytes_max) {}
-  ~Collector() override { End(); }
 
   bool Write(std::string_view bytes) override {
     if (text_.size() + bytes.size() > bytes_max_) {
