@@ -21,8 +21,16 @@
 static char data[256];
 static char kept[256];
 
+// A further link keeps a new file from getting the number of a deleted one, whose name the disk may still have.
+static void Pin(int folder, const char* path, ino_t inode) {
+  char name[PATH_MAX];
+  snprintf(name, sizeof name, "%s/p%lu", kept, (unsigned long)inode);
+  if (linkat(folder, path, AT_FDCWD, name, AT_SYMLINK_FOLLOW) != 0) return;  // It has one, or is deleted.
+}
+
 static void Copy(const char* from, ino_t inode) {
   char draft[PATH_MAX], name[PATH_MAX], bytes[1 << 16];
+  Pin(AT_FDCWD, from, inode);
   snprintf(draft, sizeof draft, "%s/draft", kept);
   snprintf(name, sizeof name, "%s/f%lu", kept, (unsigned long)inode);
   const int in = open(from, O_RDONLY | O_CLOEXEC), out = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -44,6 +52,7 @@ static void List(const char* folder, ino_t inode) {
     if (strcmp(one->d_name, ".") == 0 || strcmp(one->d_name, "..") == 0) continue;
     if (fstatat(dirfd(names), one->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) continue;
     if (!S_ISREG(info.st_mode) && !S_ISDIR(info.st_mode)) continue;
+    if (S_ISREG(info.st_mode)) Pin(dirfd(names), one->d_name, info.st_ino);
     fprintf(out, "%c %lu %o %s\n", S_ISDIR(info.st_mode) ? 'd' : 'f', (unsigned long)info.st_ino, info.st_mode & 07777,
             one->d_name);
   }

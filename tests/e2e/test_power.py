@@ -5,6 +5,7 @@ What the disk is sure to have at that moment (powercut.c) is all that the next s
 missing then, and nothing torn in use. Each 7th sync is tried; HS_POWER_STEP=1 tries all of them, as `tools/check --long`
 does, in half an hour. Of a change of keys it tries each 12th."""
 
+import contextlib
 import ctypes
 import filecmp
 import json
@@ -33,6 +34,8 @@ class Disk:
                 path = os.path.join(folder, name)
                 if os.path.isfile(path) and not os.path.islink(path):
                     shutil.copyfile(path, os.path.join(self.kept, f"f{os.stat(path).st_ino}"))
+                    with contextlib.suppress(FileExistsError):  # as Pin in powercut.c
+                        os.link(path, os.path.join(self.kept, f"p{os.stat(path).st_ino}"))
         os.makedirs(node.data, mode=0o700, exist_ok=True)
         self.root = os.stat(node.data).st_ino
         self._write("data", node.data)
