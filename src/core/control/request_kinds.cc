@@ -25,8 +25,9 @@ constexpr double kScatteredShare = 1.0 / 3;
 constexpr double kRefutingAnswers = 20;
 constexpr double kUsualMemory = 60;
 constexpr double kFormerMemory = 600;
-constexpr double kBusyLeast = 0.75;  // workers
-constexpr double kLateShare = 0.1;   // of a kind's answers, from which on it is not mostly work
+constexpr double kBusyLeast = 0.75;        // workers
+constexpr double kLateShare = 0.1;         // of a kind's answers, from which on it is not mostly work
+constexpr double kLateAnswersLeast = 2.5;  // more than a lock gives
 constexpr double kSettledAfter = 3;
 constexpr double kOpenMemory = 3600;
 constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
@@ -233,7 +234,18 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double pres
   // Not every app serves its backlog in order. A port may have let seconds of it in.
   const bool may_be_backlog = IsContended() && kind.is_timed && kind.normal >= kQuickSeconds &&
                               !kind.is_settled && now - kind.first_at <= 2 * kStaysAfter;
-  const bool is_overtaken = stays && !may_be_backlog && prompt.took < prompt.count * kPromptSeconds / 4;
+  // The few long polls that fill a low limit do not seem to stay. But late answers go on while other work does not wait.
+  const auto is_unhindered = [&](const auto& entry) {
+    const Kind& other = entry.second;
+    return &other != &kind && other.IsMostlyWork() && other.latest.count >= 1 &&
+           other.latest.took < kTimely * other.normal * other.latest.count;
+  };
+  const bool is_late_alone =
+      IsContended() && kind.weighed_at == now &&
+      kind.late_count > std::max(kLateAnswersLeast, 2 * kLateShare * kind.prompt_count) &&
+      std::ranges::any_of(kinds_, is_unhindered);
+  const bool is_overtaken =
+      is_late_alone || (stays && !may_be_backlog && prompt.took < prompt.count * kPromptSeconds / 4);
   kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
   // A role is refuted only when its requests have had the time to stay.
   if (stays || kind.role == Role::kWork) kind.stayed_at = now;

@@ -338,19 +338,20 @@ bool LocksOut(ModelledSite& site, int clients, int each_second, const std::funct
 
 // As socket.io. The polls of the first clients have yet to end.
 TEST(RequestKinds, HandshakesDoNotMakeTheLongPollsOfTheirKindWork) {
-  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-    ModelledSite site(seed);
-    site.page.seconds = 0.02;
-    site.visitors = 10;
-    const auto connect = [&] {
-      site.Come({.kind = kChat.kind, .seconds = 0.03, .needs_worker = false}, 1);
-      site.Come({.kind = kChat.kind, .seconds = 25, .needs_worker = false, .repeats = true}, 1);
-    };
-    site.Run(12);
-    connect();
-    connect();
-    site.Run(18);
-    EXPECT_FALSE(LocksOut(site, 200, 20, connect)) << "seed " << seed;
+  for (const int first_clients : {0, 2}) {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+      ModelledSite site(seed);
+      site.page.seconds = 0.02;
+      site.visitors = 10;
+      const auto connect = [&] {
+        site.Come({.kind = kChat.kind, .seconds = 0.03, .needs_worker = false}, 1);
+        site.Come({.kind = kChat.kind, .seconds = 25, .needs_worker = false, .repeats = true}, 1);
+      };
+      site.Run(12);
+      for (int i = 0; i < first_clients; ++i) connect();
+      site.Run(18);
+      EXPECT_FALSE(LocksOut(site, 200, 20, connect)) << first_clients << " clients first, seed " << seed;
+    }
   }
 }
 
@@ -364,7 +365,7 @@ TEST(RequestKinds, NewLongPollsThatAreOftenAnsweredEarlySeldomStayWork) {
     locked_out += LocksOut(site, 160, 8, [&] { site.Come(kChat, 1); });
   }
   fmt::print("{} of 40 sites still refuse after a minute\n", locked_out);
-  EXPECT_LE(locked_out, 10);
+  EXPECT_LE(locked_out, 4);
 }
 
 TEST(RequestKinds, AnAppThatSendsItsHeadersBeforeItWorksIsStillProtected) {
