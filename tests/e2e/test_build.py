@@ -45,7 +45,7 @@ class Build(unittest.TestCase):
     def test_an_unknown_part_of_the_long_check_is_refused_with_the_list(self):
         done = subprocess.run([ROOT / "tools/check", "--long", "assan"], capture_output=True, text=True, check=False)
         self.assertEqual((done.returncode, done.stdout), (2, ""))
-        self.assertRegex(done.stderr, r"(?s)'assan' is not a part.*\nasan ")
+        self.assertRegex(done.stderr, r"(?s)'assan' is not a part.*\nasan_1 ")
 
 
 class LongCheck(unittest.TestCase):
