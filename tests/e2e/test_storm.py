@@ -1,5 +1,6 @@
 """Visitors who load a page and its assets, at five times the capacity: whole visits are served, by a route and by a port."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -128,6 +129,25 @@ class Storm(ClusterCase):
             self.assertEqual(get(doors[0], "/compute")[0], 200)
         seconds = self.seconds_of(self.visitors(doors, "--page", "/compute/viral", "--patience", "5", "50:12"))
         self.assertGreater(sum(second["served"] for second in seconds[6:12]), 0.5 * 6 / 0.3, seconds)
+
+    @long_only
+    def test_new_long_polls_that_are_often_answered_early_get_places(self):
+        door = self.routed_doors()[0]
+        visitors = self.visitors([door], "--page", "/work", "5:60")
+        time.sleep(8)
+        began, refused_at = time.monotonic(), []
+
+        def poll(_):
+            while time.monotonic() < began + 50:
+                with contextlib.suppress(TimeoutError):
+                    if get(door, "/chat", timeout=25)[0] != 200:
+                        refused_at.append(round(time.monotonic() - began))
+                        time.sleep(1)
+        with ThreadPoolExecutor(160) as clients:
+            list(clients.map(poll, range(160)))
+        self.assertLess(max(refused_at, default=0), 35)
+        after = self.seconds_of(visitors)[43:]
+        self.assertEqual(*(sum(second[key] for second in after) for key in ("first_try", "arrived")), after)
 
     @long_only
     def test_a_crowd_in_calm_does_not_spoil_the_storm_behind_a_port(self):

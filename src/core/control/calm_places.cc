@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/control/queue_room.h"
-#include "core/control/request_kinds.h"
 
 namespace hs {
 namespace {
@@ -43,6 +42,7 @@ double PagesOf(const LimitTick& tick) {
 void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   now_ += seconds;
   if (tick.queued == 0) unqueued_at_ = now_;
+  if (tick.is_new_work) new_work_at_ = now_;
   while (!looks_.empty() && now_ - looks_.front().at > kPromptSeconds) looks_.pop_front();
   if (tick.answers.count > 0) looks_.push_back({now_, tick.answers});
   answered_ += PagesOf(tick);
@@ -113,7 +113,9 @@ bool CalmPlaces::FillsProcessor(const LimitTick& tick) const {
 }
 
 bool CalmPlaces::IsStorm() const {
-  return !IsPortSteady() && arrivals_most_ > kSteady * calm_.count + kChance;
+  // Other requests than those of the calm are no slowdown of those.
+  return now_ - new_work_at_ < kSpanMost ||
+         (!IsPortSteady() && arrivals_most_ > kSteady * calm_.count + kChance);
 }
 
 // The first answers of a slowdown are its quickest, so their number may show it before their times do.

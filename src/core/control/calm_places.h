@@ -93,6 +93,7 @@ class CalmPlaces {
   double calm_work_ = 0, calm_seconds_ = 0;  // fading sums of AnswerTimes::Weight and of time
   PageCost cost_;
   double unqueued_at_ = 0;
+  double new_work_at_ = -1e9;
   double open_before_ = 0;
   double arrivals_ = 0;       // in about the last second
   double arrivals_most_ = 0;  // since requests wait

@@ -58,11 +58,13 @@ class ModelledSite {
   Path page{"1", 0.2};
   Path asset{"2", 0.001, false};
   int assets = 0;
+  bool has_one_connection = false;  // A visitor asks for one asset after the other.
   bool computes = false;            // The workers are processors, which all requests inside take in turns.
   bool computes_elsewhere = false;  // They are those of a database, so the door does not see their use.
   double quota = 1;          // of each processor's time. The kernel pauses them for the rest of each 100 ms.
   double page_computes = 0;  // the seconds of one processor that each page uses, if workers are none
   double background_cores = 0;
+  double spare_cores = 0;  // that the app may use, but has no threads for
   bool is_unfair = false;  // A free worker takes any waiting request, and often the newest.
   Path other_page{};       // takes the place of this share of the pages
   double other_share = 0;
@@ -313,6 +315,7 @@ class ModelledSite {
       ++seen_.whole;
       seen_.times.push_back(now - visit.began);
     }
+    if (has_one_connection && visit.missing > 0) return Ask({asset, request.visit}, true);
     if (!std::exchange(visit.awaits_page, false)) return;
     for (int i = 0; i < assets; ++i) Ask({asset, request.visit}, true);
   }
@@ -327,7 +330,7 @@ class ModelledSite {
         tick.seconds += 0.1 * open->second;
     }
     box.tick.cores = cores_ + background_cores;
-    box.tick.cores_most = computes && !computes_elsewhere ? workers * quota : quota;
+    box.tick.cores_most = spare_cores + (computes && !computes_elsewhere ? workers * quota : quota);
     box.tick.door = door_;
     box.tick.boxes = std::min(kBoxesCounted, static_cast<double>(boxes_.size()));
     box.tick.timed = timed_usual;

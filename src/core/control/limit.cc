@@ -24,7 +24,6 @@ constexpr double kRoundLeast = 0.25, kRoundMost = 4;
 constexpr double kComparable = 2.5;
 constexpr double kProbeStep = 3;
 constexpr int kProbeRoundsFirst = 2, kProbeRoundsMax = 32, kRoundsUnprobedMax = 128;
-constexpr double kProbedSeconds = 0.7;  // Slower answers would become too slow with more requests inside.
 
 }  // namespace
 
@@ -103,9 +102,9 @@ void ConcurrencyLimit::Calm(const LimitTick& tick) {
   const bool may_be_full = tick.is_bypassed || (tick.usual == 0 && tick.inside == 0);
   const double least = may_be_full ? kCalmLeast / 2 : kCalmLeast;
   // That port has already let in the work of the calm.
-  const bool is_filled = tick.is_bypassed && IsProcessorFull(tick.cores, tick.cores_most);
-  const double unproven =
-      tick.usual > 0 && !is_filled ? std::clamp<double>(kCalmWork / tick.usual, least, kLimitAtFirst) : least;
+  const double unproven = tick.usual > 0 && !tick.is_filled_by_port
+                              ? std::clamp<double>(kCalmWork / tick.usual, least, kLimitAtFirst)
+                              : least;
   limit_ =
       std::max({unproven * (tick.has_refused ? 1 : std::min<double>(tick.replicas, kCalmReplicas)), proven_,
                 kGain * tick.replicas, Wanted(round_), std::min(limit_, 1.25 * tick.inside + 4)});
@@ -240,10 +239,10 @@ ConcurrencyLimit::Probe ConcurrencyLimit::ChooseProbe(const Point& point, const 
   const bool is_doubtful =
       Wanted(round_) < 0.8 * point.inside ||
       (rounds_until_probe_ <= -kRoundsUnprobedMax && answers.Stretch() > kGain * slowdown_);
-  // Many replicas behind one database are starved too, since each gets a request.
   const bool is_starved = IsStarved(point, tick) && point.inside <= kGain * least_;
-  return (is_starved && tick.replicas == 1) || ((is_starved || is_doubtful) && !is_slow) ? Probe::kUp
-                                                                                         : Probe::kNone;
+  // Many replicas behind one database are starved too, since each gets a request. So are replicas that wait for their processor.
+  const bool has_idle_workers = is_starved && tick.replicas == 1 && !tick.shares_processor;
+  return has_idle_workers || ((is_starved || is_doubtful) && !is_slow) ? Probe::kUp : Probe::kNone;
 }
 
 // The throughput of saturated replicas stays when they get fewer requests.

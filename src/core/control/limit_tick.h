@@ -17,6 +17,10 @@ inline constexpr double kLate = 3;
 inline constexpr double kBoxesCounted = 3;
 // With no more requests than this inside, an answer has hardly waited.
 inline constexpr double kQuietInside = 4;
+// An answer is *prompt* if it takes less than this many seconds, and otherwise *late*.
+inline constexpr double kPromptSeconds = 4.64;
+// Answers that take more seconds would become too slow with three times the requests inside.
+inline constexpr double kProbedSeconds = 0.7;
 inline constexpr double kCalmMemory = 60, kUnnoticed = 0.005;  // seconds
 
 // Sums over some answers. Times are in seconds.
@@ -45,16 +49,18 @@ struct LimitTick {
   double queued = 0;  // requests in the door's queue now
   double usual = 0;   // seconds that the service's work normally takes; 0: unknown
   std::uint32_t replicas = 1;
-  bool computes = false;          // The replicas use the processor, so their requests do not hang.
-  bool shares_processor = false;  // as KindsTick::SharesProcessor
-  bool is_bypassed = false;       // A published port has let requests in before these.
-  double cores = 0;               // as in KindsTick
-  double cores_most = 0;          // as in KindsTick
-  double calm_share = 0;          // as in KindsTick
-  bool has_refused = false;       // within kOverloadEcho
-  double exempt = 0;              // further open requests, which have places of their own
-  double boxes = kBoxesCounted;   // that may have a replica of the service, up to kBoxesCounted
-  bool refuses = false;           // The queue is short now.
+  bool computes = false;           // The replicas use the processor, so their requests do not hang.
+  bool shares_processor = false;   // as KindsTick::SharesProcessor
+  bool is_bypassed = false;        // A published port has let requests in before these.
+  bool is_filled_by_port = false;  // as KindsTick::IsFilledByPort
+  bool is_new_work = false;        // as in KindsShare
+  double cores = 0;                // as in KindsTick
+  double cores_most = 0;           // as in KindsTick
+  double calm_share = 0;           // as in KindsTick
+  bool has_refused = false;        // within kOverloadEcho
+  double exempt = 0;               // further open requests, which have places of their own
+  double boxes = kBoxesCounted;    // that may have a replica of the service, up to kBoxesCounted
+  bool refuses = false;            // The queue is short now.
 };
 
 // `cores_most` is as in KindsTick.

@@ -9,27 +9,10 @@ namespace hs {
 namespace {
 
 // Times are seconds.
-constexpr double kLearnedMax = 32;
-constexpr double kGuessed = 2;        // Up to this `learned`, a normal time may stem from an overload.
-constexpr double kQuickShare = 0.25;  // of the usual time, below which a kind goes ahead
-constexpr double kStaysAfter = 5;
-constexpr double kStayedGrowth = 8;
 constexpr double kFlowMemory = 2;
-constexpr double kStuckAfter = 0.3;
-constexpr double kTricklePauses = 4;
 constexpr double kOverdueTimes = 10;
-constexpr double kPresumedAfter = 1.5;
-constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with its load, once a second.
 constexpr double kNewCrowd = 16;  // So many requests of a new kind may be long polls that connect at once.
-constexpr double kScatteredShare = 1.0 / 3;
-constexpr double kRefutingAnswers = 20;
 constexpr double kUsualMemory = 60;
-constexpr double kFormerMemory = 600;
-constexpr double kBusyLeast = 0.75;        // workers
-constexpr double kLateShare = 0.1;         // of a kind's answers, from which on it is not mostly work
-constexpr double kLateAnswersLeast = 2.5;  // more than a lock gives
-constexpr double kSettledAfter = 3;
-constexpr double kOpenMemory = 3600;
 constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
 
 }  // namespace
@@ -37,6 +20,8 @@ constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
 bool KindsTick::IsBypassed() const {
   return timed > 0 || std::ranges::any_of(kinds, [](const auto& kind) { return kind.second.timed > 0; });
 }
+
+bool KindsTick::IsFilledByPort() const { return IsBypassed() && IsProcessorFull(cores, cores_most); }
 
 double RequestKinds::usual() const { return normal_sum_ > 0 ? normal_squares_ / normal_sum_ : 0; }
 
@@ -63,273 +48,11 @@ AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick
                  (2 * answers.took + kPromptSeconds * late) / kFlowMemory;
   // While pages fail at once, their few late answers would make them look like long polls.
   const bool fails = kind.failed_at > kind.prompt_at && now - kind.failed_at < kStaysAfter;
-  if (!fails) WeighLateness(now, answers.count, late, kind);
+  if (!fails) CountLateAnswers(now, answers.count, late, kind);
   return answers;
 }
 
-void RequestKinds::WeighLateness(double now, double prompt, double late, Kind& kind) const {
-  if (IsContended()) {
-    if (kind.role != Role::kWork && !kind.IsMostlyWork()) return;
-    // The late answers of a lock come together, and count once. Those of long polls go on between prompt ones.
-    const bool goes_on = late > 0 && now - kind.weighed_at >= kStaysAfter && kind.prompt_at > kind.weighed_at;
-    late = goes_on ? 1 : 0;
-  }
-  if (late > 0) kind.weighed_at = now;
-  const double fade = std::exp(-(prompt + late) / (2 * kLearnedMax));
-  kind.prompt_count = kind.prompt_count * fade + prompt;
-  kind.late_count = kind.late_count * fade + late;
-  // Requests that stay have yet to be counted.
-  const bool is_counted =
-      kind.prompt_count >= kQuietInside && kind.Stayed(now, kStuckAfter) <= kLateShare * kind.prompt_count;
-  kind.counted_since = is_counted ? std::min(kind.counted_since, now) : kNever;
-  kind.is_settled = kind.is_settled || now - kind.counted_since >= kSettledAfter;
-}
-
-// Work that is answered in its known normal time keeps no other request waiting.
-bool RequestKinds::MayHoldUpOthers(const KindsTick& tick) const {
-  const auto is_in_doubt = [this](const auto& entry) {
-    const auto& [name, of] = entry;
-    const Kind& kind = kinds_.at(name);
-    const AnswerTimes work{of.prompt + of.late, of.prompt * kind.normal, of.seconds + of.late_seconds};
-    return work.count > 0 && kind.role == Role::kWork && kind.learned > 0 &&
-           (kind.learned <= kGuessed || work.Stretch() > kTimely);
-  };
-  return has_refused_ || tick.SharesProcessor() || std::ranges::any_of(tick.kinds, is_in_doubt);
-}
-
-// Returns the normal time of a kind whose first answers came while requests waited.
-double RequestKinds::GuessNormal(const Kind& kind, bool is_asset) const {
-  const double first = kind.latest.took / kind.latest.count;
-  if (kind.unhindered > 0) return first;
-  // An asset may have waited behind pages.
-  if (is_asset && usual() >= kQuickSeconds) return std::min(first, kQuickShare * kQuickShare * usual());
-  // New paths in an overload must not raise the limit.
-  if (kind.is_scattered && usual() >= kQuickSeconds) return std::min(first, usual());
-  return first_work_at_ < kind.first_at ? std::min(first / std::max(1.0, stretch_), usual()) : first;
-}
-
-void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting,
-                               bool is_asset, Kind& kind) {
-  const double mean = answers.took / answers.count;
-  if (kind.learned == 0 && now - std::exchange(held_up_at_, now) > mean / 2 && first_work_at_ < now &&
-      !kind.is_scattered)
-    kind.unhindered = mean;
-  // Requests that waited for the first ones take twice as long. Later ones that are as quick in a crowd show room for it.
-  const bool is_first = now - kind.first_at <= (kind.unhindered > 0 ? 0.8 * kind.unhindered : 1);
-  if (now - kind.first_at > kind.unhindered && mean < kTimely * kind.unhindered &&
-      kind.inside > kQuietInside) {
-    kind.unhindered = 0;
-    kind.learned = std::max(kind.learned, kGuessed);
-  }
-  // Until then, what a queue has let in may have waited inside. A quick first answer may have been quick by chance.
-  const bool was_let_in = kind.unhindered > kStuckAfter && now - mean - queued_at_ < kStuckAfter;
-  if (was_let_in || (kind.is_scattered && kind.learned < kLearnedMax && usual() >= kQuickSeconds &&
-                     whole_.WasHeldUp(mean))) {
-    waiting = true;
-    quiet = false;
-  }
-  if (waiting && kind.learned <= 1 && is_first) {
-    kind.normal = GuessNormal(kind, is_asset);
-    kind.learned = 1;
-    if (kind.unhindered > 0 && kind.inside + answers.count > inside_before_ / 2) RaiseUsual(kind.normal);
-  } else if (quiet || (!waiting && kind.learned < (has_refused_ ? kQuietInside : kLearnedMax))) {
-    // Requests that share a processor make each other slower, so those that were alone outweigh them.
-    const double weight = answers.count / std::pow(std::clamp(sharing_, 1.0, kQuietInside), 3);
-    const double weights = kind.learned * kind.weight + weight;
-    kind.normal += (mean - kind.normal) * weight / weights;
-    kind.weight = weights / (kind.learned + answers.count);
-    kind.learned = std::min(kLearnedMax, kind.learned + answers.count);
-  } else if (kind.learned == 1 && kind.role == Role::kWork && kind.latest.count >= 2 * kQuietInside) {
-    kind.learned = kGuessed;
-  } else if (kind.latest.count >= std::min(kind.learned, kLearnedMax / 2) &&
-             1.5 * (kind.latest.took + kind.inside * kind.normal) < kind.latest.count * kind.normal) {
-    // The quickest answers of a burst come first, so the requests that are still inside count too.
-    kind.normal = kind.latest.took / kind.latest.count;
-  }
-}
-
-// A cache or a maintenance page makes a kind quick for a while. Full replicas have a busy worker, so the normal times are
-// too short if they add up to less.
-void RequestKinds::RestoreNormal(double seconds, const AnswerTimes& answers, Kind& kind) {
-  kind.former *= std::exp(-seconds / kFormerMemory);
-  if (kind.learned > kQuietInside) kind.former = std::max(kind.former, kind.normal);
-  const bool is_full = inside_before_ > kQuietInside || queued_at_ == looked_at_;
-  // Pages that share a processor give no answer for long.
-  const bool is_slow = answers.count > 0
-                           ? 1.5 * answers.took > kind.former * answers.count
-                           : looked_at_ - std::max(kind.prompt_at, kind.failed_at) > kind.former &&
-                                 kind.levels.Standing(looked_at_, kind.former) > 0;
-  if (!is_full || !is_slow || busy_ >= kBusyLeast || kind.normal >= kQuickShare * kind.former) return;
-  kind.normal = kind.former;
-  kind.latest = answers;
-  RaiseUsual(kind.normal);
-}
-
 bool RequestKinds::IsContended() const { return has_refused_ || looked_at_ - queued_at_ <= kStaysAfter; }
-
-bool RequestKinds::IsQuick(const Kind& kind) const {
-  return kind.learned > 0 && kind.normal < kQuickShare * std::max(usual(), kQuickSeconds);
-}
-
-// An app may render a page for each file that is missing. Quick kinds that fill the replicas wait behind nothing else.
-bool RequestKinds::AreQuickKindsAtWork() const {
-  double quick = 0, all = 0;
-  for (const auto& [name, kind] : kinds_) {
-    all += kind.latest.took;
-    if (IsQuick(kind)) quick += kind.latest.took;
-  }
-  return IsContended() && busy_ < kBusyLeast && quick > (1 - kQuickShare) * all;
-}
-
-// Files go ahead since they follow a page. Those that fill the replicas long after the last page follow none.
-void RequestKinds::FindFilesThatKeepPagesOut(double now) {
-  const bool serves_pages = std::ranges::any_of(kinds_, [&](const auto& entry) {
-    const auto& [name, kind] = entry;
-    return !name.ends_with(kAssetMark) && !IsQuick(kind) && now - kind.prompt_at < kStaysAfter;
-  });
-  for (auto& [name, kind] : kinds_) {
-    const bool fills_replicas = now - kind.prompt_at < 1 && kind.inside > inside_before_ / 2;
-    const bool does_now = !serves_pages && name.ends_with(kAssetMark) && fills_replicas;
-    kind.kept_pages_out = IsContended() && (kind.kept_pages_out || does_now);
-  }
-}
-
-bool RequestKinds::Kind::IsMostlyWork() const {
-  return prompt_count >= kQuietInside && std::max(normal, former) >= kQuickSeconds && is_settled &&
-         late_count <= kLateShare * prompt_count;
-}
-
-double RequestKinds::Kind::Stayed(double now, double seconds) const {
-  return levels.Standing(now, seconds) - flowing;
-}
-
-double RequestKinds::Kind::Stuck(double now) const {
-  const double wait = std::max(kStuckAfter, kStalledTimes * normal);
-  return learned > 0 ? std::clamp(Stayed(now, wait), 0.0, kPresumedMax) : 0;
-}
-
-// Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
-double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
-  double stalled = 0, inside = 0;
-  for (const auto& [name, kind] : kinds_) {
-    if (kind.role != Role::kWork) continue;
-    inside += kind.inside;
-    if (kind.learned <= 1 || now - kind.prompt_at <= kPresumedAfter) continue;
-    const double patience = std::max(1.0, 3 * kind.normal);
-    if (kind.levels.Standing(now, std::max(patience, now - unqueued_at_ - 1e-3)) > 0) return kOpenMemory;
-    stalled += kind.levels.Standing(now, patience);
-  }
-  // Behind a queue, the requests inside are an estimate. A few pages may all be waiting there.
-  if (stalled > inside / 3) return kOpenMemory;
-  if (tick.Computes()) return 3 * kStaysAfter;
-  return std::clamp(3 * usual(), kPresumedAfter, ToSeconds(kQueueDeadline) - kSeenWithin);
-}
-
-void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double presumed_after,
-                              Kind& kind) const {
-  // Several kinds of long polls are scattered too. Their early answers are late, but keep no worker busy.
-  if (kind.is_lone || (kind.is_scattered && whole_.IsBusy()))
-    presumed_after = std::max(presumed_after, whole_.late_page_takes());
-  const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
-  // Not every app serves its backlog in order. A port may have let seconds of it in.
-  const bool may_be_backlog = IsContended() && kind.is_timed && kind.normal >= kQuickSeconds &&
-                              !kind.is_settled && now - kind.first_at <= 2 * kStaysAfter;
-  // The few long polls that fill a low limit do not seem to stay. But late answers go on while other work does not wait.
-  const auto is_unhindered = [&](const auto& entry) {
-    const Kind& other = entry.second;
-    return &other != &kind && other.IsMostlyWork() && other.latest.count >= 1 &&
-           other.latest.took < kTimely * other.normal * other.latest.count;
-  };
-  const bool is_late_alone =
-      IsContended() && kind.weighed_at == now &&
-      kind.late_count > std::max(kLateAnswersLeast, 2 * kLateShare * kind.prompt_count) &&
-      std::ranges::any_of(kinds_, is_unhindered);
-  const bool is_overtaken =
-      is_late_alone || (stays && !may_be_backlog && prompt.took < prompt.count * kPromptSeconds / 4);
-  kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
-  // A role is refuted only when its requests have had the time to stay.
-  if (stays || kind.role == Role::kWork) kind.stayed_at = now;
-  kind.refuting = now - kind.stayed_at < 2 * kStaysAfter ? 0 : kind.refuting + prompt.count;
-  switch (kind.role) {
-    case Role::kWork: {
-      const bool hardly_answered = kind.learned <= 1 && kind.Stayed(now, presumed_after) >
-                                                            0.75 * kind.levels.Standing(now, presumed_after);
-      const bool late_again = stays && now - queued_at_ > kStaysAfter && now - kind.late_at > kStaysAfter &&
-                              now - kind.late_at < 60;
-      if (hardly_answered || is_overtaken || late_again) kind.role = Role::kHolds;
-      kind.is_doubted = hardly_answered && (kind.is_lone || (kind.is_scattered && whole_.WasStormed())) &&
-                        usual() >= kQuickSeconds && whole_.HasNewPages();
-      break;
-    }
-    case Role::kHolds:
-      if (kind.late_at == now && (kind.overtaken || kind.learned == 0)) kind.role = Role::kLasts;
-      break;
-    case Role::kLasts:
-      break;
-  }
-  // In an overload, a request that seems to stay may be waiting in the queue.
-  const bool was_passed = has_refused_ ? kind.late_at == now && whole_.unserved() < kPromptSeconds
-                                       : kind.levels.Standing(now, whole_.unserved() + kPresumedAfter) > 0;
-  kind.is_doubted = kind.is_doubted && !was_passed && !whole_.HasDoubtedTooLong();
-  const bool is_refuted =
-      kind.refuting >= kRefutingAnswers && (kind.role == Role::kHolds || now - kind.late_at > kOpenMemory);
-  if (is_refuted || (kind.is_doubted && prompt.count > 0)) {
-    kind.role = Role::kWork;
-    kind.overtaken = kind.is_doubted = false;
-    kind.usual_open = 0;
-  }
-}
-
-void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick, double prompt,
-                               Kind& kind) const {
-  const bool lasts = kind.role != Role::kWork, is_work = !lasts || kind.IsMostlyWork();
-  const bool is_answered = now - kind.prompt_at < std::max(1.0, kGain * kind.normal);
-  if (lasts) kind.usual_open *= std::exp(-seconds / kOpenMemory * (tick.open > 0));
-  if (lasts && (is_work ? is_answered && !IsContended() : now - queued_at_ > kStaysAfter))
-    kind.usual_open = std::max(kind.usual_open, kind.levels.Standing(now, kStaysAfter));
-  if (lasts && (!is_work || (is_answered && !IsContended()))) {
-    const double usual =
-        std::max(UsualPlaces(kind.usual_open), kStayedGrowth * kind.Stayed(now, kStaysAfter));
-    const double passed = now - worked_at_ < kStaysAfter ? kind.levels.Standing(now, kStuckAfter) : 0;
-    kind.places = std::min(
-        tick.open, is_answered ? std::max(usual, kind.places - prompt) : usual + kPresumedMax + passed);
-    kind.stalled = false;
-    return;
-  }
-  // A kind that hangs would keep the others out. So its requests get places one by one, and few new ones follow them.
-  const double pause = kStalledTimes * std::max(kind.normal, kQuickSeconds / 4);
-  const double wait = std::max(kStuckAfter, pause);
-  const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.failed_at});
-  const double stuck = kind.Stuck(now);
-  // A lock hangs all kinds, so while no page is served they share the pace of one.
-  const double pace = (stuck < stuck_ && whole_.unserved() >= 1 ? stuck / stuck_ : 1) / pause;
-  // Each further place then lets a request in, which the replicas must work off when the hang ends.
-  const bool trickles = kind.stalled && kind.places + kQuietInside >= stuck;
-  // The first pages of an overflow share the processor with seconds of work that the port has let pass.
-  const bool hangs =
-      silence >= wait && (!is_filled_by_port_ || kind.levels.Standing(now, kPromptSeconds) > 0);
-  kind.places = std::min(stuck, kind.places + (hangs ? seconds * pace / (trickles ? kTricklePauses : 1) : 0));
-  if (lasts) kind.places = std::max(kind.places, std::min(tick.open, UsualPlaces(kind.usual_open)));
-  const double deadline = std::max(ToSeconds(kQueueDeadline), wait);
-  kind.stalled = stuck > 0 && silence >= deadline && kind.levels.Standing(now, deadline) > 0 &&
-                 (kind.stalled || queued_at_ == now);
-}
-
-// What the door has learned in an overflow is less true: those requests waited behind the ones that the port had let pass.
-void RequestKinds::TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind) {
-  // The port has timed such a kind only after its overflow began. That fails for pages that share a processor.
-  const bool is_late = kind.seen_at > 0;
-  if (is_late && tick.SharesProcessor()) return;
-  kind.is_timed = true;
-  if (kind.learned > kGuessed && kind.role != Role::kHolds) return;
-  kind.normal = std::min(kPromptSeconds, measured.timed);
-  kind.learned = kQuietInside;
-  kind.former = kind.unhindered = 0;
-  if (kind.role == Role::kHolds && now - kind.seen_at > kPresumedAfter && kind.normal >= kStuckAfter)
-    kind.role = Role::kWork;
-  if (usual() < kQuickSeconds || (is_late && measured.open > (tick.inside + tick.queued) / 2))
-    RaiseUsual(kind.normal);
-}
 
 void RequestKinds::AddKinds(double now, const KindsTick& tick) {
   for (const auto& [name, measured] : tick.kinds) {
@@ -341,16 +64,10 @@ void RequestKinds::AddKinds(double now, const KindsTick& tick) {
       kind.learned = kQuietInside;
     }
     kind.seen_at = now;
-    if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;
+    if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.Hold(now);
   }
   if (usual() < kQuickSeconds && tick.timed >= kQuickSeconds)
     RaiseUsual(std::min(kPromptSeconds, tick.timed));
-}
-
-void RequestKinds::RaiseUsual(double seconds) {
-  if (usual() >= seconds) return;
-  normal_sum_ = kQuietInside * seconds;
-  normal_squares_ = normal_sum_ * seconds;
 }
 
 // HAProxy counts a kind's queued requests with those inside. A request stays inside until it is answered, and free places
@@ -406,6 +123,7 @@ AnswerTimes RequestKinds::WorkAmong(AnswerTimes prompt, const KindTick& tick, co
       std::min(tick.failed.took, tick.failed.count * (kind.learned > 0 ? kind.normal : unknown));
   prompt.Add({tick.failed.count, failed_normal, tick.failed.took});
   if (kind.role != Role::kWork) prompt.Scale(1 - kind.places / tick.open);
+  prompt.Scale(std::max(0.0, 1 - kind.probe.places() / std::max(1.0, kind.inside)));
   return prompt;
 }
 
@@ -413,7 +131,7 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
                                    KindsShare& share) const {
   if (tick.streams - std::exchange(kind.streams, tick.streams) >= std::max(2.0, tick.prompt / 2))
     kind.streamed_at = now;
-  share.places += std::min(kind.places, tick.open);
+  share.places += std::min(kind.places + kind.probe.places(), tick.open);
   if (kind.role == Role::kLasts) share.lasting += kind.places;
   const double limited = tick.open - (kind.role == Role::kWork ? 0 : kind.places);
   if (kind.normal > kPresumedAfter) share.slow.Add({.count = limited, .normal = limited * kind.normal});
@@ -447,7 +165,7 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
 KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused) {
   const double now = ToSeconds(time - Time{});
   has_refused_ = has_refused;
-  is_filled_by_port_ = tick.IsBypassed() && IsProcessorFull(tick.cores, tick.cores_most);
+  is_filled_by_port_ = tick.IsFilledByPort();
   const double seconds = looked_at_ == 0 ? 0 : std::max(0.0, now - looked_at_);
   looked_at_ = now;
   (tick.queued > 0 ? queued_at_ : unqueued_at_) = now;
@@ -474,11 +192,15 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
         answers.took >= kQuickShare * usual() * answers.count)
       whole_.TakePages(answers, kind.normal, kind.learned <= 1);
     if (tick.SharesProcessor()) kind.unhindered = 0;
-    if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
+    if (answers.count > 0 && kind.probe.places() == 0)
+      LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
+    if (RaiseGuess(seconds, tick, measured, kind)) share.is_new_work = true;
     RestoreNormal(seconds, answers, kind);
     // The first pages of an overflow wait behind those that the port has let pass.
     const bool may_follow_pages = tick.timed > 0 && kind.is_scattered && !kind.is_lone;
-    ChooseRole(now, answers, std::max(presumed_after, may_follow_pages ? kStaysAfter : 0), kind);
+    PromoteRole(now, answers, std::max(presumed_after, may_follow_pages ? kStaysAfter : 0), kind);
+    RefuteRole(now, answers, kind);
+    Probe(now, seconds, tick, measured, answers, kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);
 
     const AnswerTimes work = WorkAmong(answers, measured, kind);

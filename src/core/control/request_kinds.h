@@ -22,6 +22,7 @@
 #include <string_view>
 
 #include "base/time.h"
+#include "core/control/kind_probe.h"
 #include "core/control/limit.h"
 #include "core/control/open_levels.h"
 #include "core/control/queue_room.h"
@@ -32,8 +33,6 @@ namespace hs {
 inline constexpr std::size_t kRequestKindsMax = 128;
 // A kind gets at most this many places beyond its usual number.
 inline constexpr double kPresumedMax = 1024;
-// An answer is *prompt* if it takes less than this many seconds, and otherwise *late*.
-inline constexpr double kPromptSeconds = 4.64;
 // The name of a kind with large request bodies ends with this letter. Their time depends on the client.
 inline constexpr char kUploadMark = 'u';
 // The name of a kind of files such as style sheets and images ends with this letter.
@@ -74,6 +73,8 @@ struct KindsTick {
   bool SharesProcessor() const { return cores >= 0.25; }
   // Returns whether a published port has let requests in before these.
   bool IsBypassed() const;
+  // Returns whether the processor is full as well.
+  bool IsFilledByPort() const;
 };
 
 // How the door treats the requests of one kind.
@@ -91,7 +92,8 @@ struct KindsShare {
   double overdue = 0;     // as ReplicaSample::overdue
   double quick = 0;       // open requests that take far less than the usual time, or are about to be streams
   double mistaken = 0;    // answers of kinds that should be quick, and are work
-  AnswerTimes slow{};     // the open requests that normally take over 1.5 s, and the sum of those times
+  bool is_new_work = false;  // A kind that calm has not timed fills the replicas, and they compute.
+  AnswerTimes slow{};        // the open requests that normally take over 1.5 s, and the sum of those times
   std::map<std::string, KindOrder> orders{};  // only those that differ from the default
   // The service has so many requests, all of them quick, that telling their kinds is not worth the door's time.
   bool plain = false;
@@ -112,7 +114,16 @@ class RequestKinds {
   std::optional<std::string> Exchange(Time now, std::string_view stored);
 
  private:
+  // Times are seconds.
   static constexpr double kNever = 1e18;
+  static constexpr double kLearnedMax = 32;
+  static constexpr double kGuessed = 2;  // Up to this `learned`, a normal time may stem from an overload.
+  static constexpr double kQuickSeconds = 0.01;
+  static constexpr double kQuickShare = 0.25;  // of the usual time, below which a kind goes ahead
+  static constexpr double kScatteredShare = 1.0 / 3;
+  static constexpr double kStuckAfter = 0.3, kPresumedAfter = 1.5, kStaysAfter = 5;
+  static constexpr double kOpenMemory = 3600;
+
   enum class Role : std::uint8_t {
     kWork,
     kHolds,  // Its open requests get places of their own, on a presumption that the next answers can refute.
@@ -142,7 +153,9 @@ class RequestKinds {
     bool is_timed = false;          // by a published port
     double unfinished_seconds = 0;  // spent on answers that have not ended
     AnswerTimes latest{};           // the prompt answers of about the last 5 s
+    AnswerTimes filled{};  // the time in which it filled replicas that computed, and its answers of that time
     OpenLevels levels{};
+    KindProbe probe{};
     double flowing = 0;  // the open requests that recent answers explain (Little's law), with a margin
     // Times are seconds on the caller's clock.
     double seen_at = 0;
@@ -152,44 +165,58 @@ class RequestKinds {
     double late_at = -1e9;
     double streamed_at = -1e9;  // when most of its answers last became streams
     double failed_at = -1e9;
-    double counted_since = kNever;  // since when few of its requests have stayed
-    double weighed_at = -1e9;       // when `late_count` last grew
+    double few_stay_since = kNever;
+    double late_counted_at = -1e9;  // when `late_count` last grew
 
     // Returns how many requests have been open for so long, at least.
     double Stayed(double now, double seconds) const;
+    bool Stays(double now) const { return Stayed(now, kStaysAfter) >= 0.5; }
     // Returns how many have been open for many normal times.
     double Stuck(double now) const;
     // Returns whether nearly all its requests are known to be work. A backlog of those looks like long polls.
     bool IsMostlyWork() const;
+    // Gives it at least the role kHolds.
+    void Hold(double now);
   };
 
-  static constexpr double kQuickSeconds = 0.01;
   static double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
 
-  void TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind);
   void AddKinds(double now, const KindsTick& tick);
   void EstimateInside(double now, const KindsTick& tick);
   void CompareKinds(double now, const KindsTick& tick);
   AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
-  void WeighLateness(double now, double prompt, double late, Kind& kind) const;
+  bool IsContended() const;
+  AnswerTimes WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const;
+  void AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
+                       KindsShare& share) const;
+  void Forget();
+
+  // request_kinds_times.cc
   bool MayHoldUpOthers(const KindsTick& tick) const;
   double GuessNormal(const Kind& kind, bool is_asset) const;
   void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
                    Kind& kind);
+  bool RaiseGuess(double seconds, const KindsTick& tick, const KindTick& measured, Kind& kind);
   void RestoreNormal(double seconds, const AnswerTimes& answers, Kind& kind);
-  bool IsContended() const;
+  void TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind);
+  void RaiseUsual(double seconds);
   bool IsQuick(const Kind& kind) const;
   bool AreQuickKindsAtWork() const;
   void FindFilesThatKeepPagesOut(double now);
-  void ChooseRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
-  void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
+
+  // request_kinds_roles.cc
+  void CountLateAnswers(double now, double prompt, double late, Kind& kind) const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
   double PresumedAfter(double now, const KindsTick& tick) const;
-  AnswerTimes WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const;
-  void AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
-                       KindsShare& share) const;
-  void RaiseUsual(double seconds);
-  void Forget();
+  bool MayBeBacklog(double now, const Kind& kind) const;
+  void PromoteRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
+  void RefuteRole(double now, const AnswerTimes& prompt, Kind& kind) const;
+  void Probe(double now, double seconds, const KindsTick& tick, const KindTick& measured,
+             const AnswerTimes& prompt, Kind& kind) const;
+  AnswerTimes OtherWork(const KindsTick& tick, const Kind& kind) const;
+  void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
+
+  // request_kinds_note.cc
   std::string Text() const;
   void Adopt(std::string_view text);
   bool IsWorthStoring(std::string_view stored) const;
@@ -208,7 +235,7 @@ class RequestKinds {
   bool was_plain_ = false;
   bool has_refused_ = false;
   bool quick_at_work_ = false;
-  bool is_filled_by_port_ = false;  // The processor is full, and a published port has let requests in.
+  bool is_filled_by_port_ = false;
   double looked_at_ = 0;
   double queued_at_ = -1e9, unqueued_at_ = 0;
   double first_work_at_ = kNever;  // since when the usual time is that of work

@@ -49,7 +49,7 @@ void RequestKinds::Adopt(std::string_view text) {
     if (usual_open >= 0) {
       if (kind.role == Role::kWork && words.back() != kMostlyWork)
         kind.late_count = std::max(kind.late_count, kQuietInside);
-      kind.role = std::max(kind.role, Role::kHolds);
+      kind.Hold(looked_at_);
       kind.usual_open = std::max(kind.usual_open, std::min<double>(usual_open, kLimitMax));
     }
     if (normal_us < 0 || kind.learned >= kQuietInside) continue;

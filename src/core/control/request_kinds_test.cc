@@ -355,17 +355,84 @@ TEST(RequestKinds, HandshakesDoNotMakeTheLongPollsOfTheirKindWork) {
   }
 }
 
-TEST(RequestKinds, NewLongPollsThatAreOftenAnsweredEarlySeldomStayWork) {
-  int locked_out = 0;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-    ModelledSite site(seed);
-    site.page.seconds = 0.02;
-    site.visitors = 10;
-    site.Run(12);
-    locked_out += LocksOut(site, 160, 8, [&] { site.Come(kChat, 1); });
+TEST(RequestKinds, NewLongPollsThatAreOftenAnsweredEarlyGetPlaces) {
+  double still_refusing = 0;
+  for (const double seconds : {3, 8, 20}) {
+    for (const double visitors : {10.0, 0.001}) {
+      for (std::uint64_t seed = 1; seed <= 10 * ModelSeeds(); ++seed) {
+        ModelledSite site(seed);
+        site.page.seconds = 0.02;
+        site.visitors = visitors;
+        site.background_cores = seed % 2 == 0 ? 0.1 : 0;
+        site.Run(12);
+        SitePath chat = kChat;
+        chat.seconds = seconds;
+        still_refusing += LocksOut(site, 160, seed % 4 < 2 ? 8 : 160, [&] { site.Come(chat, 1); });
+      }
+    }
   }
-  fmt::print("{} of 40 sites still refuse after a minute\n", locked_out);
-  EXPECT_LE(locked_out, 4);
+  // Polls of 3 s can be learned as slow pages before they fill the limit.
+  fmt::print("{} of {} sites still refuse after a minute\n", still_refusing, 60 * ModelSeeds());
+  EXPECT_LE(still_refusing, ModelSeeds());
+}
+
+TEST(RequestKinds, ANewSlowPageWhoseTimesVaryIsServedByAnAppWithRoom) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 1000;
+    site.page.seconds = 0.05;
+    site.visitors = 5;
+    site.Run(30);
+    site.page = {.kind = "3", .seconds = 2, .random = true};
+    site.visitors = 40;
+    site.Run(30);
+    EXPECT_EQ(site.Run(60).Refused(), 0) << "seed " << seed;
+  }
+}
+
+// Other pages pass, as they do beside long polls.
+TEST(RequestKinds, APageThatAloneWaitsForALockedDatabaseIsNoLongPoll) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    site.other_page = {.kind = "7", .seconds = 0.02, .needs_worker = false};
+    site.other_share = 0.5;
+    site.visitors = 0.4 * site.Capacity();
+    site.Run(40);
+    if (seed % 2 == 0) site.page.kind = "3";
+    site.visitors = 10 * site.Capacity();
+    site.Run(static_cast<double>(1 + seed % 7));
+    site.Stall(12);
+    site.Run(25);
+    EXPECT_LT(site.Run(30).inside_max, site.patience * site.Capacity()) << "seed " << seed;
+  }
+}
+
+// As Node.js, the app has one thread on a box with more processors.
+TEST(RequestKinds, AStormForANewPageThatIsDearerThanTheUsualOnesIsServed) {
+  for (const double calm_visitors : {2, 10}) {
+    for (const double seconds : {0.3, 0.5}) {
+      for (std::uint64_t seed = 1; seed <= 10 * ModelSeeds(); ++seed) {
+        ModelledSite site(seed);
+        site.workers = 2;
+        site.page.seconds = 0.1;
+        site.asset = {.kind = "2f", .seconds = 0.0005};
+        site.assets = 5;
+        site.has_one_connection = true;
+        site.spare_cores = 0.8;
+        site.visitors = calm_visitors;
+        site.Run(30);
+        site.visitors = 0;
+        site.Run(1);
+        site.workers = 1;
+        site.computes = true;
+        site.page = {.kind = "3", .seconds = seconds};
+        site.visitors = 50;
+        site.Run(6);
+        EXPECT_GT(site.Run(30).whole, 0.8 * 30 * site.Capacity())
+            << calm_visitors << " visitors in calm, " << seconds << " s, seed " << seed;
+      }
+    }
+  }
 }
 
 TEST(RequestKinds, AnAppThatSendsItsHeadersBeforeItWorksIsStillProtected) {

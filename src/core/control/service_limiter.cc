@@ -18,6 +18,8 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
           .computes = tick.Computes(),
           .shares_processor = tick.SharesProcessor(),
           .is_bypassed = tick.IsBypassed(),
+          .is_filled_by_port = tick.IsFilledByPort(),
+          .is_new_work = share.is_new_work,
           .cores = tick.cores,
           .cores_most = tick.cores_most,
           .calm_share = tick.calm_share,

@@ -4,10 +4,12 @@
 All requests of /compute share one processor, as those of PHP do.
 /fail/5 makes /page answer with status 500 at once for 5 s. /cache/5 does the same with status 200.
 /query takes 0.03 s during that time of /cache, and otherwise 0.8 s. It needs no worker.
+/chat is a long poll that a message ends after 3 s on average.
 """
 
 import asyncio
 import os
+import random
 import time
 
 HEADS = {
@@ -44,6 +46,8 @@ async def serve(reader, writer):
                 await asyncio.sleep(WORK_SECONDS[path])
         if word == "wait":
             await asyncio.sleep(2)
+        if word == "chat":
+            await asyncio.sleep(random.expovariate(1 / 3))
         if word == "query":
             await asyncio.sleep(0.03 if time.monotonic() < upset["cache"] else 0.8)
         for _ in range(60 if path.startswith("/compute") else 0):

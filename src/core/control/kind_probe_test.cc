@@ -1,0 +1,85 @@
+#include "core/control/kind_probe.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+namespace hs {
+namespace {
+
+// Holds back a kind with four places of the limit. Its requests take 3 s if they do not wait.
+struct HeldKind {
+  double workers = 1000;
+  bool has_early = true;
+  ProbeTick tick{.seconds = 0.1, .normal = 0.2, .is_held_back = true};
+  KindProbe probe{};
+  double now = 0, due = 0;
+  std::vector<double> probed_at{};
+
+  // Returns the first time that a probe reports.
+  std::optional<double> Run(double seconds) {
+    for (const double end = now + seconds; now < end; now += tick.seconds) {
+      const double places = probe.places();
+      tick.inside = 4 + places;
+      due += tick.seconds * std::min(workers, tick.inside) / 3;
+      tick.answers = std::floor(due);
+      due -= tick.answers;
+      tick.took_each = has_early && tick.answers > 0 ? 0.01 : 0;
+      if (const std::optional<double> took = probe.Step(tick)) return took;
+      if (places == 0 && probe.places() > 0) probed_at.push_back(now);
+    }
+    return std::nullopt;
+  }
+};
+
+TEST(KindProbe, FindsTheTimeOfRequestsThatDoNotWaitForEachOther) {
+  HeldKind kind;
+  EXPECT_NEAR(kind.Run(12).value_or(0), 3, 0.5);
+  EXPECT_EQ(kind.probe.places(), 0);
+}
+
+TEST(KindProbe, BeginsSoonerWhileOtherWorkPasses) {
+  HeldKind kind;
+  kind.tick.others = {.count = 1, .normal = 0.02, .took = 0.02};
+  EXPECT_TRUE(kind.Run(5));
+  EXPECT_FALSE(HeldKind().Run(5));
+}
+
+TEST(KindProbe, ProbesSaturatedReplicasEverMoreSeldom) {
+  HeldKind kind{.workers = 4};
+  EXPECT_FALSE(kind.Run(600));
+  const std::vector<double>& at = kind.probed_at;
+  ASSERT_EQ(at.size(), 4);
+  EXPECT_GT(at[3] - at[2], 2 * (at[2] - at[1]));
+}
+
+TEST(KindProbe, NeedsASignOfRoom) {
+  std::vector<HeldKind> kinds(4);
+  kinds[0].has_early = false;
+  kinds[1].tick.is_work = true;
+  kinds[2].tick.others = {.count = 1, .normal = 0.02, .took = 1};
+  kinds[3].tick.is_held_back = false;
+  for (HeldKind& kind : kinds) {
+    kind.Run(100);
+    EXPECT_TRUE(kind.probed_at.empty()) << &kind - kinds.data();
+  }
+}
+
+TEST(KindProbe, TheEndOfALockIsNoRoom) {
+  for (const double before_lock : {0.0, 5.0}) {
+    for (const double lock : {6.0, 15.0, 30.0}) {
+      HeldKind kind{.workers = 4};
+      kind.tick.normal = 0.1;
+      kind.Run(before_lock);
+      kind.workers = 0;
+      kind.Run(lock);
+      kind.workers = 4;
+      EXPECT_FALSE(kind.Run(100)) << before_lock << " s before a lock of " << lock << " s";
+    }
+  }
+}
+
+}  // namespace
+}  // namespace hs

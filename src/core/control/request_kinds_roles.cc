@@ -1,0 +1,187 @@
+// The part of RequestKinds that decides which kinds last, and how many places their requests get beyond the limit.
+#include <algorithm>
+#include <cmath>
+
+#include "core/control/request_kinds.h"
+
+namespace hs {
+namespace {
+
+// Times are seconds.
+constexpr double kStayedGrowth = 8;
+constexpr double kTricklePauses = 4;
+constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with its load, once a second.
+constexpr double kRefutingAnswers = 20;
+constexpr double kLateShare = 0.1;  // of a kind's answers, from which on it is not mostly work
+constexpr double kSettledAfter = 3;
+
+}  // namespace
+
+bool RequestKinds::Kind::IsMostlyWork() const {
+  return prompt_count >= kQuietInside && std::max(normal, former) >= kQuickSeconds && is_settled &&
+         late_count <= kLateShare * prompt_count;
+}
+
+double RequestKinds::Kind::Stayed(double now, double seconds) const {
+  return levels.Standing(now, seconds) - flowing;
+}
+
+double RequestKinds::Kind::Stuck(double now) const {
+  const double wait = std::max(kStuckAfter, kStalledTimes * normal);
+  return learned > 0 ? std::clamp(Stayed(now, wait), 0.0, kPresumedMax) : 0;
+}
+
+void RequestKinds::Kind::Hold(double now) {
+  role = std::max(role, Role::kHolds);
+  stayed_at = now;
+}
+
+void RequestKinds::CountLateAnswers(double now, double prompt, double late, Kind& kind) const {
+  if (IsContended()) {
+    if (kind.role != Role::kWork && !kind.IsMostlyWork()) return;
+    // The late answers of a lock come together, and count once. Those of long polls go on between prompt ones.
+    const bool goes_on = now - kind.late_counted_at >= kStaysAfter && kind.prompt_at > kind.late_counted_at;
+    late = late > 0 && goes_on ? 1 : 0;
+  }
+  if (late > 0) kind.late_counted_at = now;
+  const double fade = std::exp(-(prompt + late) / (2 * kLearnedMax));
+  kind.prompt_count = kind.prompt_count * fade + prompt;
+  kind.late_count = kind.late_count * fade + late;
+  // Requests that stay have yet to be counted.
+  const bool few_stay =
+      kind.prompt_count >= kQuietInside && kind.Stayed(now, kStuckAfter) <= kLateShare * kind.prompt_count;
+  kind.few_stay_since = few_stay ? std::min(kind.few_stay_since, now) : kNever;
+  kind.is_settled = kind.is_settled || now - kind.few_stay_since >= kSettledAfter;
+}
+
+// Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
+double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
+  double stalled = 0, inside = 0;
+  for (const auto& [name, kind] : kinds_) {
+    if (kind.role != Role::kWork) continue;
+    inside += kind.inside;
+    if (kind.learned <= 1 || now - kind.prompt_at <= kPresumedAfter) continue;
+    const double patience = std::max(1.0, 3 * kind.normal);
+    if (kind.levels.Standing(now, std::max(patience, now - unqueued_at_ - 1e-3)) > 0) return kOpenMemory;
+    stalled += kind.levels.Standing(now, patience);
+  }
+  // Behind a queue, the requests inside are an estimate. A few pages may all be waiting there.
+  if (stalled > inside / 3) return kOpenMemory;
+  if (tick.Computes()) return 3 * kStaysAfter;
+  return std::clamp(3 * usual(), kPresumedAfter, ToSeconds(kQueueDeadline) - kSeenWithin);
+}
+
+// Not every app serves its backlog in order. A port may have let seconds of it in.
+bool RequestKinds::MayBeBacklog(double now, const Kind& kind) const {
+  return IsContended() && kind.is_timed && kind.normal >= kQuickSeconds && !kind.is_settled &&
+         now - kind.first_at <= 2 * kStaysAfter;
+}
+
+void RequestKinds::PromoteRole(double now, const AnswerTimes& prompt, double presumed_after,
+                               Kind& kind) const {
+  const bool is_overtaken =
+      kind.Stays(now) && !MayBeBacklog(now, kind) && prompt.took < prompt.count * kPromptSeconds / 4;
+  kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
+  if (kind.role != Role::kWork) {
+    if (kind.late_at == now && (kind.overtaken || kind.learned == 0)) kind.role = Role::kLasts;
+    return;
+  }
+  // Several kinds of long polls are scattered too. Their early answers are late, but keep no worker busy.
+  if (kind.is_lone || (kind.is_scattered && whole_.IsBusy()))
+    presumed_after = std::max(presumed_after, whole_.late_page_takes());
+  const bool hardly_answered = kind.learned <= 1 && kind.Stayed(now, presumed_after) >
+                                                        0.75 * kind.levels.Standing(now, presumed_after);
+  const bool late_again = kind.Stays(now) && now - queued_at_ > kStaysAfter &&
+                          now - kind.late_at > kStaysAfter && now - kind.late_at < 60;
+  if (hardly_answered || is_overtaken || late_again) kind.Hold(now);
+  kind.is_doubted = hardly_answered && (kind.is_lone || (kind.is_scattered && whole_.WasStormed())) &&
+                    usual() >= kQuickSeconds && whole_.HasNewPages();
+}
+
+void RequestKinds::RefuteRole(double now, const AnswerTimes& prompt, Kind& kind) const {
+  // A role is refuted only when its requests have had the time to stay.
+  if (kind.Stays(now) || kind.late_at == now) kind.stayed_at = now;
+  kind.refuting = now - kind.stayed_at < 2 * kStaysAfter ? 0 : kind.refuting + prompt.count;
+  // In an overload, a request that seems to stay may be waiting in the queue.
+  const bool was_passed = has_refused_ ? kind.late_at == now && whole_.unserved() < kPromptSeconds
+                                       : kind.levels.Standing(now, whole_.unserved() + kPresumedAfter) > 0;
+  kind.is_doubted = kind.is_doubted && !was_passed && !whole_.HasDoubtedTooLong();
+  const bool is_refuted =
+      kind.refuting >= kRefutingAnswers && (kind.role == Role::kHolds || now - kind.late_at > kOpenMemory);
+  if (is_refuted || (kind.is_doubted && prompt.count > 0)) {
+    kind.role = Role::kWork;
+    kind.overtaken = kind.is_doubted = false;
+    kind.usual_open = 0;
+  }
+}
+
+void RequestKinds::Probe(double now, double seconds, const KindsTick& tick, const KindTick& measured,
+                         const AnswerTimes& prompt, Kind& kind) const {
+  const bool is_known = kind.learned >= 2 * kQuietInside && kind.IsMostlyWork();
+  ProbeTick probed{.seconds = std::min(seconds, 1.0),
+                   .inside = kind.inside,
+                   .answers = measured.prompt + measured.late,
+                   .normal = kind.role == Role::kWork ? kind.normal : 0,
+                   .is_held_back = now - queued_at_ < 1 && kind.inside > kScatteredShare * tick.inside &&
+                                   kind.places < measured.open,
+                   .is_work = is_known || MayBeBacklog(now, kind) || tick.SharesProcessor()};
+  if (probed.is_held_back) probed.others = OtherWork(tick, kind);
+  if (prompt.count > 0) {
+    const double took = prompt.took / prompt.count, crowd = kind.levels.Standing(now, took + kStuckAfter);
+    probed.took_each = crowd > 0 ? took / crowd : 0;
+  }
+  const std::optional<double> took = kind.probe.Step(probed);
+  if (!took) return;
+  kind.normal = std::min(*took, kPromptSeconds);
+  kind.learned = std::max(kind.learned, kQuietInside);
+  kind.unhindered = 0;
+  kind.usual_open = std::max(kind.usual_open, kGain * kind.inside);
+  kind.Hold(now);
+}
+
+AnswerTimes RequestKinds::OtherWork(const KindsTick& tick, const Kind& kind) const {
+  AnswerTimes answers;
+  for (const auto& [name, of] : tick.kinds) {
+    const Kind& other = kinds_.at(name);
+    if (&other == &kind || !other.IsMostlyWork() || other.learned <= kGuessed) continue;
+    answers.Add({of.prompt + of.late, (of.prompt + of.late) * other.normal, of.seconds + of.late_seconds});
+  }
+  return answers;
+}
+
+void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick, double prompt,
+                               Kind& kind) const {
+  const bool lasts = kind.role != Role::kWork, is_work = !lasts || kind.IsMostlyWork();
+  const bool is_answered = now - kind.prompt_at < std::max(1.0, kGain * kind.normal);
+  if (lasts) kind.usual_open *= std::exp(-seconds / kOpenMemory * (tick.open > 0));
+  if (lasts && (is_work ? is_answered && !IsContended() : now - queued_at_ > kStaysAfter))
+    kind.usual_open = std::max(kind.usual_open, kind.levels.Standing(now, kStaysAfter));
+  if (lasts && (!is_work || (is_answered && !IsContended()))) {
+    const double usual =
+        std::max(UsualPlaces(kind.usual_open), kStayedGrowth * kind.Stayed(now, kStaysAfter));
+    const double passed = now - worked_at_ < kStaysAfter ? kind.levels.Standing(now, kStuckAfter) : 0;
+    kind.places = std::min(
+        tick.open, is_answered ? std::max(usual, kind.places - prompt) : usual + kPresumedMax + passed);
+    kind.stalled = false;
+    return;
+  }
+  // A kind that hangs would keep the others out. So its requests get places one by one, and few new ones follow them.
+  const double pause = kStalledTimes * std::max(kind.normal, kQuickSeconds / 4);
+  const double wait = std::max(kStuckAfter, pause);
+  const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.failed_at});
+  const double stuck = kind.Stuck(now);
+  // A lock hangs all kinds, so while no page is served they share the pace of one.
+  const double pace = (stuck < stuck_ && whole_.unserved() >= 1 ? stuck / stuck_ : 1) / pause;
+  // Each further place then lets a request in, which the replicas must work off when the hang ends.
+  const bool trickles = kind.stalled && kind.places + kQuietInside >= stuck;
+  // The first pages of an overflow share the processor with seconds of work that the port has let pass.
+  const bool hangs =
+      silence >= wait && (!is_filled_by_port_ || kind.levels.Standing(now, kPromptSeconds) > 0);
+  kind.places = std::min(stuck, kind.places + (hangs ? seconds * pace / (trickles ? kTricklePauses : 1) : 0));
+  if (lasts) kind.places = std::max(kind.places, std::min(tick.open, UsualPlaces(kind.usual_open)));
+  const double deadline = std::max(ToSeconds(kQueueDeadline), wait);
+  kind.stalled = stuck > 0 && silence >= deadline && kind.levels.Standing(now, deadline) > 0 &&
+                 (kind.stalled || queued_at_ == now);
+}
+
+}  // namespace hs
