@@ -113,7 +113,7 @@ bool CalmPlaces::FillsProcessor(const LimitTick& tick) const {
 }
 
 bool CalmPlaces::IsStorm() const {
-  // Other requests than those of the calm are no slowdown of those.
+  // If a new kind fills the replicas, late answers do not mean that the usual requests have become slower.
   return now_ - new_work_at_ < kSpanMost ||
          (!IsPortSteady() && arrivals_most_ > kSteady * calm_.count + kChance);
 }

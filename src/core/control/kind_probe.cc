@@ -8,17 +8,24 @@ namespace {
 
 // Times are seconds.
 constexpr double kBaselineMemory = 15, kLatestMemory = 2;
-constexpr double kChanceRoots = 2;
+constexpr double kChanceRoots = 2;    // Chance explains up to twice the root of a count.
 constexpr double kEarlyShare = 0.25;  // of the time that a queue would take
 constexpr double kEarlyLeast = 0.7;   // what is left of one early answer after 5 s
 constexpr double kLockGaps = 4;  // A silence of more than so many mean gaps between answers may be a lock.
+constexpr double kOthersFrom = 0.5;   // Earlier answers of other work are from before the crowd.
+constexpr double kTimelyLeast = 1.5;  // what is left of two looks after 4 s
+constexpr double kPassing = 2.0 / 3,
+                 kHeldUp = 1.0 / 3;  // shares of the looks with timely answers of other work
 // A kind must have been held back for so long: with early answers while other work passes, with early answers alone, and
 // with only late ones while other work passes.
 constexpr double kHeldBoth = 2, kHeldEarly = 8, kHeldLate = 12;
-// The number of answers varies by its root. A step of this many roots shows within about one answer's time.
-constexpr double kStepRoots = 6;
+constexpr double kStepRoots =
+    6;  // A step of so many roots of the requests shows within about one answer's time.
 constexpr double kRoom = 3, kSaturated = -2;  // logarithms of the odds: 20 to 1 for room, 7 to 1 against
+constexpr double kFirstAnswers =
+    0.7;  // of a request's time, in which hardly any further request may be answered
 constexpr double kProbeMost = 15;
+constexpr double kWave = 15;  // in which saturated replicas work off the requests of a probe
 constexpr double kPauseWhileOthersPass = 4, kPauseOtherwise = 20, kPauseGrowth = 3, kPauseMax = 600;
 
 }  // namespace
@@ -38,30 +45,23 @@ double KindProbe::Span::Took() const { return inside_seconds / std::max(1.0, ans
 void KindProbe::Baseline::Fade(double factor) {
   Span::Fade(factor);
   early *= factor;
-  silences *= std::sqrt(factor);
+  silences *= std::sqrt(factor);  // Slow polls end few silences, so those are remembered twice as long.
   others *= factor;
   timely *= factor;
 }
 
-// The end of a lock would look like the gain of a probe. So the baseline leaves out a long silence, and begins anew when the
-// answers rise without a probe. Returns whether this look is left out.
-bool KindProbe::SkipLock(const ProbeTick& tick) {
-  latest_.Fade(std::exp(-tick.seconds / kLatestMemory));
-  latest_.Add(tick);
+bool KindProbe::HasRisen() const {
   const double expected = before_.answers * latest_.seconds / std::max(before_.seconds, kLatestMemory);
-  if (held_ > kLatestMemory && latest_.answers > expected + kChanceRoots * (1 + std::sqrt(expected))) {
-    before_ = {};
-    held_ = 0;
-  }
-  if (tick.answers > 0 && silence_ >= 1) ++before_.silences;
-  silence_ = tick.answers > 0 ? 0 : silence_ + tick.seconds;
+  return held_ > kLatestMemory && latest_.answers > expected + kChanceRoots * (1 + std::sqrt(expected));
+}
+
+bool KindProbe::MayBeLocked() const {
   return silence_ > kPromptSeconds ||
          (before_.answers >= kLockGaps && silence_ * before_.answers > kLockGaps * before_.seconds);
 }
 
-void KindProbe::Watch(const ProbeTick& tick) {
-  // The first answers of other work are from before the crowd.
-  if (held_ > 0.5 && tick.others.count > 0) {
+void KindProbe::AddToBaseline(const ProbeTick& tick) {
+  if (held_ > kOthersFrom && tick.others.count > 0) {
     ++before_.others;
     if (tick.others.Stretch() <= kTimely) ++before_.timely;
   }
@@ -72,13 +72,14 @@ void KindProbe::Watch(const ProbeTick& tick) {
   pause_left_ -= tick.seconds;
 }
 
-bool KindProbe::LetsOthersPass() const { return before_.timely >= std::max(1.5, before_.others * 2 / 3); }
+bool KindProbe::LetsOthersPass() const {
+  return before_.timely >= std::max(kTimelyLeast, kPassing * before_.others);
+}
 
 bool KindProbe::IsDue(const ProbeTick& tick) const {
-  const bool holds_up_others = before_.others > 0.5 && before_.timely < before_.others / 3;
-  // The limit's own probes find the room for quicker answers.
+  const bool holds_up_others = before_.others >= kEarlyLeast && before_.timely < kHeldUp * before_.others;
   const bool is_slow = before_.Took() > std::max(kProbedSeconds, kTimely * tick.normal);
-  if (pause_left_ > 0 || !is_slow || holds_up_others || tick.is_work) return false;
+  if (!tick.may_begin || pause_left_ > 0 || !is_slow || holds_up_others) return false;
   if (before_.early >= kEarlyLeast) return held_ >= (LetsOthersPass() ? kHeldBoth : kHeldEarly);
   // The kind may wait for something that other work does not need, such as a database.
   const bool is_always_late =
@@ -86,55 +87,89 @@ bool KindProbe::IsDue(const ProbeTick& tick) const {
   return LetsOthersPass() && is_always_late && held_ >= kHeldLate;
 }
 
-// Returns the logarithm of the likelihood ratio. Saturated replicas divide their answers between the two spans by the seconds
-// of those, and replicas with room by the requests' seconds inside.
-double KindProbe::EvidenceOfRoom() const {
-  const double saturated = during_.seconds / (during_.seconds + before_.seconds);
-  const double roomy = during_.inside_seconds / (during_.inside_seconds + before_.inside_seconds);
-  if (during_.inside_seconds == 0 || roomy <= saturated) return 0;
-  return during_.answers * std::log(roomy / saturated) +
-         before_.answers * std::log((1 - roomy) / (1 - saturated));
-}
-
-std::optional<double> KindProbe::Judge() {
-  const double evidence = EvidenceOfRoom();
-  if (evidence > kRoom) {
-    const Span both{.inside_seconds = before_.inside_seconds + during_.inside_seconds,
-                    .answers = before_.answers + during_.answers};
-    static_cast<Span&>(before_) = during_;
-    places_ = pause_ = pause_left_ = 0;
-    return both.Took();
-  }
-  // Hardly any of the further requests may be answered at first.
-  const bool is_saturated = evidence <= kSaturated && during_.seconds >= 0.7 * before_.Took();
-  if (!is_saturated && during_.seconds < kProbeMost) return std::nullopt;
-  if (evidence <= kSaturated) before_.early = 0;
-  places_ = 0;
-  pause_left_ = pause_ = std::clamp(kPauseGrowth * pause_,
-                                    LetsOthersPass() ? kPauseWhileOthersPass : kPauseOtherwise, kPauseMax);
-  return std::nullopt;
-}
-
-std::optional<double> KindProbe::Step(const ProbeTick& tick) {
-  if (places_ > 0) {
-    during_.Add(tick);
-    return Judge();
-  }
+void KindProbe::Watch(const ProbeTick& tick) {
   if (!tick.is_held_back) {
     const double fade = std::exp(-tick.seconds);
     before_.Fade(fade);
     held_ *= fade;
     pause_ *= std::exp(-tick.seconds / kCalmMemory);
     pause_left_ = std::min(pause_left_, pause_);
-    return std::nullopt;
+    return;
   }
-  if (SkipLock(tick)) return std::nullopt;
-  Watch(tick);
-  if (!IsDue(tick)) return std::nullopt;
+  latest_.Fade(std::exp(-tick.seconds / kLatestMemory));
+  latest_.Add(tick);
+  // The end of a lock would look like the gain of a probe. So the baseline leaves a lock out, and begins anew after it.
+  if (HasRisen()) {
+    before_ = {};
+    held_ = 0;
+  }
+  if (tick.answers > 0 && silence_ >= 1) ++before_.silences;
+  silence_ = tick.answers > 0 ? 0 : silence_ + tick.seconds;
+  if (MayBeLocked()) return;
+  AddToBaseline(tick);
+  if (!IsDue(tick)) return;
   const double inside = std::max(tick.inside, before_.inside_seconds / before_.seconds);
+  phase_ = Phase::kProbing;
   places_ = inside - tick.inside + kStepRoots * (1 + std::sqrt(inside));
-  during_ = {};
-  return std::nullopt;
+  latest_ = {};
+}
+
+// Returns the logarithm of the likelihood ratio. Saturated replicas divide their answers between the baseline and the probe
+// by the seconds of those, and replicas with room by the requests' seconds inside.
+double KindProbe::EvidenceOfRoom() const {
+  const double saturated = latest_.seconds / (latest_.seconds + before_.seconds);
+  const double roomy = latest_.inside_seconds / (latest_.inside_seconds + before_.inside_seconds);
+  if (roomy <= saturated) return 0;
+  return latest_.answers * std::log(roomy / saturated) +
+         before_.answers * std::log((1 - roomy) / (1 - saturated));
+}
+
+void KindProbe::Probe(const ProbeTick& tick) {
+  latest_.Add(tick);
+  if (before_.Took() < kPromptSeconds) delays_for_ = kWave;
+  const double evidence = EvidenceOfRoom();
+  if (evidence > kRoom) {
+    phase_ = Phase::kRoom;
+    delays_for_ = 0;
+    took_ = (before_.inside_seconds + latest_.inside_seconds) / (before_.answers + latest_.answers);
+    return;
+  }
+  const bool is_saturated = evidence <= kSaturated && latest_.seconds >= kFirstAnswers * before_.Took();
+  if (!is_saturated && latest_.seconds < kProbeMost) return;
+  if (evidence <= kSaturated) before_.early = 0;
+  Pause();
+}
+
+void KindProbe::Grant(const ProbeTick& tick) {
+  latest_.Fade(std::exp(-tick.seconds / std::max(kLatestMemory, took_)));
+  latest_.Add(tick);
+  places_ = kGain * took_ * latest_.answers / latest_.seconds + kQuietInside;
+  if (!tick.is_held_back || latest_.Took() < kGain * took_) return;
+  delays_for_ = kWave;
+  Pause();
+  before_ = {};
+  held_ = 0;
+}
+
+void KindProbe::Pause() {
+  phase_ = Phase::kWatching;
+  places_ = 0;
+  latest_ = {};
+  const double least = LetsOthersPass() ? kPauseWhileOthersPass : kPauseOtherwise;
+  pause_left_ = pause_ = std::clamp(kPauseGrowth * pause_, least, kPauseMax);
+}
+
+void KindProbe::Step(const ProbeTick& tick) {
+  if (tick.seconds <= 0) return;
+  delays_for_ -= tick.seconds;
+  switch (phase_) {
+    case Phase::kWatching:
+      return Watch(tick);
+    case Phase::kProbing:
+      return Probe(tick);
+    case Phase::kRoom:
+      return Grant(tick);
+  }
 }
 
 }  // namespace hs

@@ -1,16 +1,17 @@
-// Tests whether the requests of one kind wait for each other inside the replicas.
+// Tests whether the requests of one kind wait for each other inside the replicas, and gives them places if they do not.
 //
 // Long polls that are often answered early fill the limit as slow pages do, and their first answers give far too short a
 // normal time. Only more requests tell the two apart: saturated replicas answer as many as before, while the answers to
 // polls grow with their number. So a probe gives the kind more places, and weighs both explanations after each look
-// (a sequential probability ratio test, Wald 1945).
+// (a sequential probability ratio test, Wald 1945). The probes of ConcurrencyLimit do that for answers of under 0.7 s.
+//
+// A kind that has room gets twice the places that its answers need at the probed time. Those grow with a crowd of polls.
+// If the verdict was wrong, they make the answers twice as slow, which withdraws it.
 //
 // A probe of saturated replicas makes a wave of answers late. So it needs a sign of room, and the pauses between probes grow.
 //
 // Pure. Times are seconds.
 #pragma once
-
-#include <optional>
 
 #include "core/control/limit_tick.h"
 
@@ -21,22 +22,27 @@ struct ProbeTick {
   double seconds = 0;
   double inside = 0;
   double answers = 0;
-  // The time of its prompt answers, divided by its requests that were inside for all of that time. 0: unknown
+  // The time of its prompt answers, divided by its requests that were inside for all of that time. In a queue of workers,
+  // that is the gap between two answers. 0: unknown
   double took_each = 0;
   double normal = 0;
   AnswerTimes others{};       // of the other kinds that are known to be work
-  bool is_held_back = false;  // Requests wait, and the kind has a large part of the places.
-  bool is_work = false;       // Calm has shown that, or the replicas' use of the processor may.
+  bool is_held_back = false;  // Requests wait, and the kind has a large part of the limit.
+  bool may_begin = true;      // Neither calm nor the processor shows that the kind is work.
 };
 
 class KindProbe {
  public:
-  // Returns the mean time of the kind's requests when a probe has found that they do not wait for each other.
-  std::optional<double> Step(const ProbeTick& tick);
+  void Step(const ProbeTick& tick);
   // Returns the places that the kind gets beyond the limit.
   double places() const { return places_; }
+  bool is_probing() const { return phase_ == Phase::kProbing; }
+  // Returns whether requests may stay only because of a probe.
+  bool may_delay() const { return delays_for_ > 0; }
+  bool has_room() const { return phase_ == Phase::kRoom; }
 
  private:
+  enum class Phase : unsigned char { kWatching, kProbing, kRoom };
   struct Span {
     double seconds = 0, inside_seconds = 0, answers = 0;
 
@@ -45,7 +51,7 @@ class KindProbe {
     // Returns the mean time of a request (Little's law).
     double Took() const;
   };
-  // Sums that fade, over the time in which the kind was held back and no probe ran.
+  // Sums that fade, over the time in which the kind was held back and had no places.
   struct Baseline : Span {
     double early = 0;               // answers that came far sooner than a queue of the requests inside allows
     double silences = 0;            // of a second or more, which have ended
@@ -54,18 +60,25 @@ class KindProbe {
     void Fade(double factor);
   };
 
-  bool SkipLock(const ProbeTick& tick);
   void Watch(const ProbeTick& tick);
+  bool HasRisen() const;
+  bool MayBeLocked() const;
+  void AddToBaseline(const ProbeTick& tick);
   bool LetsOthersPass() const;
   bool IsDue(const ProbeTick& tick) const;
+  void Probe(const ProbeTick& tick);
   double EvidenceOfRoom() const;
-  std::optional<double> Judge();
+  void Grant(const ProbeTick& tick);
+  void Pause();
 
+  Phase phase_ = Phase::kWatching;
   Baseline before_;
-  Span latest_, during_;
-  double held_ = 0;  // for how long the kind has been held back
+  Span latest_;      // the last seconds, or all of a probe
+  double took_ = 0;  // the time with which the kind was found to have room
+  double held_ = 0;  // for how long it has been held back
   double silence_ = 0;
   double places_ = 0;
+  double delays_for_ = 0;
   double pause_ = 0, pause_left_ = 0;
 };
 

@@ -18,25 +18,39 @@ struct HeldKind {
   double now = 0, due = 0;
   std::vector<double> probed_at{};
 
-  // Returns the first time that a probe reports.
-  std::optional<double> Run(double seconds) {
+  // Returns whether a probe has found room in this time.
+  bool Run(double seconds) {
+    bool has_room = false;
     for (const double end = now + seconds; now < end; now += tick.seconds) {
       const double places = probe.places();
-      tick.inside = 4 + places;
+      tick.inside = std::min(4 + places, 1000.0);
       due += tick.seconds * std::min(workers, tick.inside) / 3;
       tick.answers = std::floor(due);
       due -= tick.answers;
       tick.took_each = has_early && tick.answers > 0 ? 0.01 : 0;
-      if (const std::optional<double> took = probe.Step(tick)) return took;
+      probe.Step(tick);
+      has_room = has_room || probe.has_room();
       if (places == 0 && probe.places() > 0) probed_at.push_back(now);
     }
-    return std::nullopt;
+    return has_room;
   }
 };
 
-TEST(KindProbe, FindsTheTimeOfRequestsThatDoNotWaitForEachOther) {
+TEST(KindProbe, ThePlacesOfRequestsThatDoNotWaitForEachOtherGrowWithThem) {
   HeldKind kind;
-  EXPECT_NEAR(kind.Run(12).value_or(0), 3, 0.5);
+  EXPECT_TRUE(kind.Run(12));
+  kind.Run(20);
+  EXPECT_GT(kind.probe.places(), 1000);
+}
+
+TEST(KindProbe, AVerdictIsWithdrawnWhenItsPlacesFillTheReplicas) {
+  HeldKind kind{.workers = 40};
+  EXPECT_TRUE(kind.Run(12));
+  kind.has_early = false;
+  for (int second = 0; second < 30; ++second) {
+    kind.Run(1);
+    EXPECT_LT(kind.probe.places(), 2.5 * kind.workers);
+  }
   EXPECT_EQ(kind.probe.places(), 0);
 }
 
@@ -58,7 +72,7 @@ TEST(KindProbe, ProbesSaturatedReplicasEverMoreSeldom) {
 TEST(KindProbe, NeedsASignOfRoom) {
   std::vector<HeldKind> kinds(4);
   kinds[0].has_early = false;
-  kinds[1].tick.is_work = true;
+  kinds[1].tick.may_begin = false;
   kinds[2].tick.others = {.count = 1, .normal = 0.02, .took = 1};
   kinds[3].tick.is_held_back = false;
   for (HeldKind& kind : kinds) {

@@ -239,10 +239,10 @@ ConcurrencyLimit::Probe ConcurrencyLimit::ChooseProbe(const Point& point, const 
   const bool is_doubtful =
       Wanted(round_) < 0.8 * point.inside ||
       (rounds_until_probe_ <= -kRoundsUnprobedMax && answers.Stretch() > kGain * slowdown_);
+  // Many replicas behind one database are starved too, since each gets a request.
   const bool is_starved = IsStarved(point, tick) && point.inside <= kGain * least_;
-  // Many replicas behind one database are starved too, since each gets a request. So are replicas that wait for their processor.
-  const bool has_idle_workers = is_starved && tick.replicas == 1 && !tick.shares_processor;
-  return has_idle_workers || ((is_starved || is_doubtful) && !is_slow) ? Probe::kUp : Probe::kNone;
+  return (is_starved && tick.replicas == 1) || ((is_starved || is_doubtful) && !is_slow) ? Probe::kUp
+                                                                                         : Probe::kNone;
 }
 
 // The throughput of saturated replicas stays when they get fewer requests.

@@ -64,7 +64,7 @@ void RequestKinds::AddKinds(double now, const KindsTick& tick) {
       kind.learned = kQuietInside;
     }
     kind.seen_at = now;
-    if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.Hold(now);
+    if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;
   }
   if (usual() < kQuickSeconds && tick.timed >= kQuickSeconds)
     RaiseUsual(std::min(kPromptSeconds, tick.timed));
@@ -171,6 +171,9 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   (tick.queued > 0 ? queued_at_ : unqueued_at_) = now;
   const bool waiting = now - queued_at_ < 1;
   const bool quiet = !waiting && inside_before_ <= kQuietInside;
+  if (!IsContended())
+    background_cores_ += (tick.cores - background_cores_) * (1 - std::exp(-seconds / kStaysAfter));
+  background_cores_ = std::min(background_cores_, tick.cores);
   AddKinds(now, tick);
   if (MayHoldUpOthers(tick)) held_up_at_ = now;
   EstimateInside(now, tick);
@@ -192,9 +195,10 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
         answers.took >= kQuickShare * usual() * answers.count)
       whole_.TakePages(answers, kind.normal, kind.learned <= 1);
     if (tick.SharesProcessor()) kind.unhindered = 0;
-    if (answers.count > 0 && kind.probe.places() == 0)
+    if (answers.count > 0 && !kind.probe.is_probing())
       LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
-    if (RaiseGuess(seconds, tick, measured, kind)) share.is_new_work = true;
+    share.is_new_work = share.is_new_work || IsNewWork(tick, kind);
+    RaiseGuess(seconds, tick, measured, kind);
     RestoreNormal(seconds, answers, kind);
     // The first pages of an overflow wait behind those that the port has let pass.
     const bool may_follow_pages = tick.timed > 0 && kind.is_scattered && !kind.is_lone;

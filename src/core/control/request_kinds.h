@@ -4,10 +4,10 @@
 // docs/internals/CONTROL.md, "Kinds of requests", has the rules.
 //
 // Invariants:
-//  1. While requests wait, a normal time rises only back to a value that it has lately had, or with a new kind's first answers.
+//  1. While requests wait, a normal time rises only back to a value that it has lately had, or for a kind that calm has not timed.
 //     An overload never becomes the norm, and neither does a failure.
 //  2. Only the replicas' answers and the elapsed time decide. A kind that lasts and is answered promptly all the same
-//     keeps only its usual number of places, so no header or path escapes the limit.
+//     keeps only its usual number of places, and those that a probe has earned. So no header or path escapes the limit.
 //  3. What calm has shown to be mostly work gets no places for a backlog of its own.
 //  4. In a lock, all known kinds together get places at the pace of one.
 //  5. At most kRequestKindsMax kinds are remembered, beside those with open requests.
@@ -42,6 +42,9 @@ inline constexpr char kAssetMark = 'f';
 inline constexpr std::size_t kOpenKindsMax = 300;
 inline constexpr std::string_view kFurtherKinds = "0";
 
+// From this use of the processor on, requests may be waiting for each other's.
+inline constexpr double kSharedCores = 0.25;
+
 // The measurements of one kind on one box since the last look.
 struct KindTick {
   double open = 0;     // requests that are queued or in a replica now, without `streams`
@@ -70,7 +73,7 @@ struct KindsTick {
 
   bool Computes() const { return cores >= 0.05; }
   // Returns whether requests may be waiting for each other's processor.
-  bool SharesProcessor() const { return cores >= 0.25; }
+  bool SharesProcessor() const { return cores >= kSharedCores; }
   // Returns whether a published port has let requests in before these.
   bool IsBypassed() const;
   // Returns whether the processor is full as well.
@@ -147,6 +150,7 @@ class RequestKinds {
     bool is_scattered = false;  // It is lone, or a small part of the open work.
     bool is_doubted = false;    // It was presumed to last while lone, and no page has passed it since.
     bool is_settled = false;    // For some seconds, few of its requests were missing in those counts.
+    bool is_work_in_calm = false;
     bool overtaken = false;
     bool stalled = false;
     bool kept_pages_out = false;    // in the present overload
@@ -175,8 +179,6 @@ class RequestKinds {
     double Stuck(double now) const;
     // Returns whether nearly all its requests are known to be work. A backlog of those looks like long polls.
     bool IsMostlyWork() const;
-    // Gives it at least the role kHolds.
-    void Hold(double now);
   };
 
   static double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
@@ -196,7 +198,8 @@ class RequestKinds {
   double GuessNormal(const Kind& kind, bool is_asset) const;
   void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
                    Kind& kind);
-  bool RaiseGuess(double seconds, const KindsTick& tick, const KindTick& measured, Kind& kind);
+  bool IsNewWork(const KindsTick& tick, const Kind& kind) const;
+  void RaiseGuess(double seconds, const KindsTick& tick, const KindTick& measured, Kind& kind);
   void RestoreNormal(double seconds, const AnswerTimes& answers, Kind& kind);
   void TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind);
   void RaiseUsual(double seconds);
@@ -230,6 +233,7 @@ class RequestKinds {
   double busy_ = 0;     // the normal times of a second's answers
   double stretch_ = 1;  // of the last look with answers
   double inside_before_ = 0;
+  double background_cores_ = 0;  // about the least use in the last seconds in which no request waited
   double sharing_ = 0;  // the most requests inside while the replicas computed, since they were last idle
   OpenLevels unnamed_;  // the requests inside that came while the service was plain
   bool was_plain_ = false;

@@ -49,7 +49,7 @@ void RequestKinds::Adopt(std::string_view text) {
     if (usual_open >= 0) {
       if (kind.role == Role::kWork && words.back() != kMostlyWork)
         kind.late_count = std::max(kind.late_count, kQuietInside);
-      kind.Hold(looked_at_);
+      kind.role = std::max(kind.role, Role::kHolds);
       kind.usual_open = std::max(kind.usual_open, std::min<double>(usual_open, kLimitMax));
     }
     if (normal_us < 0 || kind.learned >= kQuietInside) continue;
@@ -58,6 +58,8 @@ void RequestKinds::Adopt(std::string_view text) {
     kind.learned = kQuietInside;
     kind.prompt_count = kind.late_count > 0 ? kQuietInside : kStoredAnswers;
     kind.is_settled = true;
+    // Long polls with early answers can be stored as slow work.
+    kind.is_work_in_calm = kind.late_count == 0 && normal < kProbedSeconds;
   }
 }
 

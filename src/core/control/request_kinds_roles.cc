@@ -14,6 +14,7 @@ constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with
 constexpr double kRefutingAnswers = 20;
 constexpr double kLateShare = 0.1;  // of a kind's answers, from which on it is not mostly work
 constexpr double kSettledAfter = 3;
+constexpr double kProbedShare = 0.2;  // of the limit, from which on a kind is worth a probe
 
 }  // namespace
 
@@ -29,11 +30,6 @@ double RequestKinds::Kind::Stayed(double now, double seconds) const {
 double RequestKinds::Kind::Stuck(double now) const {
   const double wait = std::max(kStuckAfter, kStalledTimes * normal);
   return learned > 0 ? std::clamp(Stayed(now, wait), 0.0, kPresumedMax) : 0;
-}
-
-void RequestKinds::Kind::Hold(double now) {
-  role = std::max(role, Role::kHolds);
-  stayed_at = now;
 }
 
 void RequestKinds::CountLateAnswers(double now, double prompt, double late, Kind& kind) const {
@@ -79,13 +75,14 @@ bool RequestKinds::MayBeBacklog(double now, const Kind& kind) const {
 
 void RequestKinds::PromoteRole(double now, const AnswerTimes& prompt, double presumed_after,
                                Kind& kind) const {
-  const bool is_overtaken =
-      kind.Stays(now) && !MayBeBacklog(now, kind) && prompt.took < prompt.count * kPromptSeconds / 4;
+  const bool is_overtaken = !kind.probe.may_delay() && kind.Stays(now) && !MayBeBacklog(now, kind) &&
+                            prompt.took < prompt.count * kPromptSeconds / 4;
   kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
   if (kind.role != Role::kWork) {
     if (kind.late_at == now && (kind.overtaken || kind.learned == 0)) kind.role = Role::kLasts;
     return;
   }
+  kind.stayed_at = now;
   // Several kinds of long polls are scattered too. Their early answers are late, but keep no worker busy.
   if (kind.is_lone || (kind.is_scattered && whole_.IsBusy()))
     presumed_after = std::max(presumed_after, whole_.late_page_takes());
@@ -93,13 +90,13 @@ void RequestKinds::PromoteRole(double now, const AnswerTimes& prompt, double pre
                                                         0.75 * kind.levels.Standing(now, presumed_after);
   const bool late_again = kind.Stays(now) && now - queued_at_ > kStaysAfter &&
                           now - kind.late_at > kStaysAfter && now - kind.late_at < 60;
-  if (hardly_answered || is_overtaken || late_again) kind.Hold(now);
+  if (hardly_answered || is_overtaken || late_again) kind.role = Role::kHolds;
   kind.is_doubted = hardly_answered && (kind.is_lone || (kind.is_scattered && whole_.WasStormed())) &&
                     usual() >= kQuickSeconds && whole_.HasNewPages();
 }
 
 void RequestKinds::RefuteRole(double now, const AnswerTimes& prompt, Kind& kind) const {
-  // A role is refuted only when its requests have had the time to stay.
+  // A role is refuted only when its requests have had the time to stay. Polls of a few seconds are late without that.
   if (kind.Stays(now) || kind.late_at == now) kind.stayed_at = now;
   kind.refuting = now - kind.stayed_at < 2 * kStaysAfter ? 0 : kind.refuting + prompt.count;
   // In an overload, a request that seems to stay may be waiting in the queue.
@@ -117,26 +114,25 @@ void RequestKinds::RefuteRole(double now, const AnswerTimes& prompt, Kind& kind)
 
 void RequestKinds::Probe(double now, double seconds, const KindsTick& tick, const KindTick& measured,
                          const AnswerTimes& prompt, Kind& kind) const {
-  const bool is_known = kind.learned >= 2 * kQuietInside && kind.IsMostlyWork();
-  ProbeTick probed{.seconds = std::min(seconds, 1.0),
-                   .inside = kind.inside,
-                   .answers = measured.prompt + measured.late,
-                   .normal = kind.role == Role::kWork ? kind.normal : 0,
-                   .is_held_back = now - queued_at_ < 1 && kind.inside > kScatteredShare * tick.inside &&
-                                   kind.places < measured.open,
-                   .is_work = is_known || MayBeBacklog(now, kind) || tick.SharesProcessor()};
+  // A kind that is proven to last needs no other places.
+  if (kind.role == Role::kLasts && kind.places >= measured.open) kind.probe = {};
+  const double limited = kind.inside - kind.places - (kind.probe.has_room() ? kind.probe.places() : 0);
+  // An overload counts too few late answers for this.
+  if (!IsContended() && kind.learned > kQuietInside) kind.is_work_in_calm = kind.IsMostlyWork();
+  const bool computes = tick.cores - background_cores_ >= kSharedCores;
+  ProbeTick probed{
+      .seconds = std::min(seconds, 1.0),
+      .inside = kind.inside,
+      .answers = measured.prompt + measured.late,
+      .normal = kind.role == Role::kWork ? kind.normal : 0,
+      .is_held_back = now - queued_at_ < 1 && limited > kProbedShare * std::max(0.0, inside_before_),
+      .may_begin = !kind.is_work_in_calm && !MayBeBacklog(now, kind) && !computes};
   if (probed.is_held_back) probed.others = OtherWork(tick, kind);
   if (prompt.count > 0) {
     const double took = prompt.took / prompt.count, crowd = kind.levels.Standing(now, took + kStuckAfter);
     probed.took_each = crowd > 0 ? took / crowd : 0;
   }
-  const std::optional<double> took = kind.probe.Step(probed);
-  if (!took) return;
-  kind.normal = std::min(*took, kPromptSeconds);
-  kind.learned = std::max(kind.learned, kQuietInside);
-  kind.unhindered = 0;
-  kind.usual_open = std::max(kind.usual_open, kGain * kind.inside);
-  kind.Hold(now);
+  kind.probe.Step(probed);
 }
 
 AnswerTimes RequestKinds::OtherWork(const KindsTick& tick, const Kind& kind) const {

@@ -363,7 +363,7 @@ TEST(RequestKinds, NewLongPollsThatAreOftenAnsweredEarlyGetPlaces) {
         ModelledSite site(seed);
         site.page.seconds = 0.02;
         site.visitors = visitors;
-        site.background_cores = seed % 2 == 0 ? 0.1 : 0;
+        site.background_cores = 0.15 * static_cast<double>(seed % 3);
         site.Run(12);
         SitePath chat = kChat;
         chat.seconds = seconds;
@@ -373,17 +373,20 @@ TEST(RequestKinds, NewLongPollsThatAreOftenAnsweredEarlyGetPlaces) {
   }
   // Polls of 3 s can be learned as slow pages before they fill the limit.
   fmt::print("{} of {} sites still refuse after a minute\n", still_refusing, 60 * ModelSeeds());
-  EXPECT_LE(still_refusing, ModelSeeds());
+  EXPECT_LT(still_refusing, ModelSeeds());
 }
 
-TEST(RequestKinds, ANewSlowPageWhoseTimesVaryIsServedByAnAppWithRoom) {
+TEST(RequestKinds, ANewSlowPageIsServedByAnAppWithRoom) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     ModelledSite site(seed);
     site.workers = 1000;
     site.page.seconds = 0.05;
     site.visitors = 5;
+    site.background_cores = seed % 2 == 0 ? 0.3 : 0;
+    site.spare_cores = 1;
     site.Run(30);
-    site.page = {.kind = "3", .seconds = 2, .random = true};
+    site.page = {.kind = "3", .seconds = seed % 4 == 0 ? 1.0 : 2.0, .random = seed % 4 != 0};
+    site.spread = 0.4;
     site.visitors = 40;
     site.Run(30);
     EXPECT_EQ(site.Run(60).Refused(), 0) << "seed " << seed;

@@ -76,21 +76,23 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
   }
 }
 
-// A new page may be far dearer than the usual ones. Replicas that compute have a busy worker, so the time in which a kind fills
-// them was spent on its requests. Returns whether this kind is such a page.
-bool RequestKinds::RaiseGuess(double seconds, const KindsTick& tick, const KindTick& measured, Kind& kind) {
+bool RequestKinds::IsNewWork(const KindsTick& tick, const Kind& kind) const {
+  return IsContended() && tick.cores - background_cores_ >= kSharedCores && kind.learned <= kGuessed &&
+         kind.role == Role::kWork && kind.inside > tick.inside / 2;
+}
+
+// A new page may be far dearer than the usual ones. It takes at least the processor time that its requests have had.
+void RequestKinds::RaiseGuess(double seconds, const KindsTick& tick, const KindTick& measured, Kind& kind) {
   if (!IsContended()) kind.filled = {};
-  if (!IsContended() || !tick.SharesProcessor() || kind.learned > kGuessed || kind.role != Role::kWork ||
-      kind.inside <= tick.inside / 2)
-    return false;
+  if (!IsNewWork(tick, kind)) return;
+  // A request uses one core at a time, but the box may have more than one.
+  const double cores = std::min(1.0, tick.cores) * kind.inside / std::max(kind.inside, tick.inside);
   kind.filled.Add({.count = measured.prompt + measured.late + measured.failed.count,
-                   .took = std::min(seconds, 1.0) * kind.inside / std::max(kind.inside, tick.inside)});
+                   .took = std::min(seconds, 1.0) * cores});
   const double least = std::min(kPromptSeconds, kind.filled.took / (kind.filled.count + kind.inside));
-  if (kind.learned > 0 && least > kind.normal) {
-    kind.normal = least;
-    RaiseUsual(least);
-  }
-  return true;
+  if (kind.learned == 0 || least <= kind.normal) return;
+  kind.normal = least;
+  RaiseUsual(least);
 }
 
 // A cache or a maintenance page makes a kind quick for a while. Full replicas have a busy worker, so the normal times are
