@@ -8,7 +8,6 @@ namespace {
 
 // Times are seconds.
 constexpr double kBaselineMemory = 15, kLatestMemory = 2;
-constexpr double kChanceRoots = 2;    // Chance explains up to twice the root of a count.
 constexpr double kEarlyShare = 0.25;  // of the time that a queue would take
 constexpr double kEarlyLeast = 0.7;   // what is left of one early answer after 5 s
 constexpr double kLockGaps = 4;  // A silence of more than so many mean gaps between answers may be a lock.
@@ -50,11 +49,7 @@ void KindProbe::Baseline::Fade(double factor) {
   timely *= factor;
 }
 
-bool KindProbe::HasRisen() const {
-  const double expected = before_.answers * latest_.seconds / std::max(before_.seconds, kLatestMemory);
-  return held_ > kLatestMemory && latest_.answers > expected + kChanceRoots * (1 + std::sqrt(expected));
-}
-
+// The end of a lock would look like the gain of a probe, so the baseline leaves a lock out.
 bool KindProbe::MayBeLocked() const {
   return silence_ > kPromptSeconds ||
          (before_.answers >= kLockGaps && silence_ * before_.answers > kLockGaps * before_.seconds);
@@ -95,13 +90,6 @@ void KindProbe::Watch(const ProbeTick& tick) {
     pause_ *= std::exp(-tick.seconds / kCalmMemory);
     pause_left_ = std::min(pause_left_, pause_);
     return;
-  }
-  latest_.Fade(std::exp(-tick.seconds / kLatestMemory));
-  latest_.Add(tick);
-  // The end of a lock would look like the gain of a probe. So the baseline leaves a lock out, and begins anew after it.
-  if (HasRisen()) {
-    before_ = {};
-    held_ = 0;
   }
   if (tick.answers > 0 && silence_ >= 1) ++before_.silences;
   silence_ = tick.answers > 0 ? 0 : silence_ + tick.seconds;
@@ -154,7 +142,6 @@ void KindProbe::Grant(const ProbeTick& tick) {
 void KindProbe::Pause() {
   phase_ = Phase::kWatching;
   places_ = 0;
-  latest_ = {};
   const double least = LetsOthersPass() ? kPauseWhileOthersPass : kPauseOtherwise;
   pause_left_ = pause_ = std::clamp(kPauseGrowth * pause_, least, kPauseMax);
 }

@@ -61,7 +61,6 @@ class KindProbe {
   };
 
   void Watch(const ProbeTick& tick);
-  bool HasRisen() const;
   bool MayBeLocked() const;
   void AddToBaseline(const ProbeTick& tick);
   bool LetsOthersPass() const;
@@ -73,7 +72,7 @@ class KindProbe {
 
   Phase phase_ = Phase::kWatching;
   Baseline before_;
-  Span latest_;      // the last seconds, or all of a probe
+  Span latest_;      // all of a probe, and then the last seconds
   double took_ = 0;  // the time with which the kind was found to have room
   double held_ = 0;  // for how long it has been held back
   double silence_ = 0;
