@@ -14,7 +14,7 @@ constexpr double kEnoughAnswers = 8;
 constexpr double kClearStretch = 5;
 constexpr double kRise = 1.25;
 // More arrivals than so many times those of the calm, plus so many a second, are a storm.
-constexpr double kSteady = 2, kChance = 3;
+constexpr double kSteady = 2, kSteadyPages = 4, kChance = 3;
 constexpr double kPortWeight = 0.3;  // of one look; a port counts few connections in a second
 constexpr double kSpanLeast = 0.2, kWaitInside = 2.25, kRetryWait = 1;  // seconds
 constexpr double kSpanMost = std::chrono::duration<double>(kQueueDeadline).count();
@@ -33,11 +33,17 @@ bool MayRetryStay(const LimitTick& tick) { return tick.boxes == 1 || tick.is_byp
 bool IsAloneAndIdle(const LimitTick& tick) { return tick.boxes == 1 && !tick.shares_processor; }
 
 // Returns the answers of work. In AnswerTimes::Weight, the assets of a quick page add up to a further one.
-double PagesOf(const LimitTick& tick) {
-  return tick.usual > 0 ? std::min(tick.answers.count, tick.answers.normal / tick.usual) : 0;
+double PagesOf(const AnswerTimes& answers, const LimitTick& tick) {
+  return tick.usual > 0 ? std::min(answers.count, answers.normal / tick.usual) : answers.count;
 }
 
 }  // namespace
+
+void CalmPlaces::Arrivals::Count(double seconds, double answered, double open_now, bool is_queued) {
+  recent = recent * std::exp(-seconds) + std::max(0.0, answered + open_now - std::exchange(open, open_now));
+  // Doors send few requests to a box that is full, so a storm may show there only at first.
+  most = std::max(recent, is_queued ? most : 0);
+}
 
 void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   now_ += seconds;
@@ -45,13 +51,11 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   if (tick.is_new_work) new_work_at_ = now_;
   while (!looks_.empty() && now_ - looks_.front().at > kPromptSeconds) looks_.pop_front();
   if (tick.answers.count > 0) looks_.push_back({now_, tick.answers});
-  answered_ += PagesOf(tick);
+  answered_ += PagesOf(tick.answers, tick);
 
   const double open = tick.inside + tick.queued + tick.exempt;
-  const double arrived = std::max(0.0, tick.answers.count + open - std::exchange(open_before_, open));
-  arrivals_ = arrivals_ * std::exp(-seconds) + arrived;
-  // Doors send few requests to a box that is full, so a storm may show there only at first.
-  arrivals_most_ = std::max(arrivals_, tick.queued > 0 ? arrivals_most_ : 0);
+  requests_.Count(seconds, tick.answers.count, open, tick.queued > 0);
+  pages_.Count(seconds, PagesOf(tick.answers, tick), std::max(0.0, open - tick.quick), tick.queued > 0);
   port_share_ *= std::exp(-seconds / kSpanMost);
   if (tick.calm_share > 0) port_share_ += kPortWeight * (tick.calm_share - port_share_);
   if (tick.has_refused) return;  // Refused requests are not counted.
@@ -62,7 +66,7 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
     calm_seconds_ = calm_seconds_ * fade + seconds;
   }
   passed_ *= std::exp(-seconds / kCalmMemory);
-  if (tick.calm_share > 0) passed_ += kPortWeight * (tick.calm_share * arrivals_ - passed_);
+  if (tick.calm_share > 0) passed_ += kPortWeight * (tick.calm_share * requests_.recent - passed_);
 }
 
 // The first answers of a slowdown have had few requests to wait for. Once requests queue, those of other boxes count too.
@@ -112,10 +116,12 @@ bool CalmPlaces::FillsProcessor(const LimitTick& tick) const {
   return cost_.FillsProcessor(tick, AnswerRate(kSpanMost).normal);
 }
 
-bool CalmPlaces::IsStorm() const {
+bool CalmPlaces::IsStorm(const LimitTick& tick) const {
   // If a new kind fills the replicas, late answers do not mean that the usual requests have become slower.
-  return now_ - new_work_at_ < kSpanMost ||
-         (!IsPortSteady() && arrivals_most_ > kSteady * calm_.count + kChance);
+  if (now_ - new_work_at_ < kSpanMost) return true;
+  // Assets follow only the pages that are answered, so the pages show a storm sooner than all requests do.
+  return !IsPortSteady() && (requests_.most > kSteady * calm_.count + kChance ||
+                             pages_.most > kSteadyPages * PagesOf(calm_, tick) + kChance);
 }
 
 // The first answers of a slowdown are its quickest, so their number may show it before their times do.
@@ -162,7 +168,7 @@ bool CalmPlaces::IsWorthGuessing(const LimitTick& tick, double stretch, double w
   if (now_ < guess_at_ || (places_ > 0 && !tick.is_bypassed && unqueued_at_ - began_at_ > kSpanMost))
     return false;
   return has_paused_ && !has_guessed_ && IsAloneAndIdle(tick) && !tick.has_refused && tick.queued > 0 &&
-         stretch > kTimely && work_took <= kGuessedMost && IsStorm();
+         stretch > kTimely && work_took <= kGuessedMost && IsStorm(tick);
 }
 
 void CalmPlaces::Begin(Ground ground, const LimitTick& tick, double work_took) {
@@ -172,7 +178,7 @@ void CalmPlaces::Begin(Ground ground, const LimitTick& tick, double work_took) {
   if (is_retry()) first_took_ = std::min(work_took, AnswerRate(kSpanMost).took / WorkRate(kSpanMost, tick));
   tried_ = first_inside_ = tick.inside;
   began_at_ = now_;
-  answered_ = PagesOf(tick);
+  answered_ = PagesOf(tick.answers, tick);
   places_ = 0;
 }
 
@@ -193,9 +199,13 @@ void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
   const double first_rate = tick.boxes == 1 ? first_inside_ / first_took_ : 0;
   const double rate =
       is_retry() ? std::max(first_rate, WorkRate(std::max(span, first_took_), tick)) : WorkRate(span, tick);
-  const double places =
-      std::min({kGain * needed, rate * TookMost(), cost_.RateMost(tick, now_ - unqueued_at_) * span,
-                kLimitMax * std::max<double>(1, tick.replicas)});
+  // Only pages wait inside, and they leave at their own rate.
+  const AnswerTimes answers = AnswerRate(span);
+  const double page_share =
+      answers.count > 0 ? std::min(1.0, PagesOf(answers, tick) / answers.Weight(tick.usual)) : 1;
+  const double places = std::min({kGain * needed, page_share * rate * TookMost(),
+                                  cost_.RateMost(tick, now_ - unqueued_at_) * span,
+                                  kLimitMax * std::max<double>(1, tick.replicas)});
   // The first wave of answers is still coming. Behind a port, it may have waited for the requests that were let pass.
   const bool is_first_wave = places_ == 0 && (is_retry() || !tick.is_bypassed || IsAloneAndIdle(tick));
   if (is_first_wave || places > kRise * tried_) {
@@ -254,7 +264,7 @@ double CalmPlaces::End(const LimitTick& tick, double work_took) {
   const double took = std::min(first_took_, work_took);
   if (has_room || (!has_cost_time && AnswersMore(tick))) return took;
   // The first answers may have waited inside, as those of any limit do.
-  return is_retry() || IsStorm() ? 0 : took / kGain;
+  return is_retry() || IsStorm(tick) ? 0 : took / kGain;
 }
 
 double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes& latest,
@@ -305,7 +315,7 @@ double CalmPlaces::Step(double seconds, const LimitTick& tick, const AnswerTimes
                   ? 0
                   : std::min(places_, std::max(kept, kGain * tick.inside + kChance));
   } else if (took > 0 &&
-             (is_slower || stays || !IsStorm() || (retries && MayHaveIdleWorkers(tick, latest)))) {
+             (is_slower || stays || !IsStorm(tick) || (retries && MayHaveIdleWorkers(tick, latest)))) {
     const double rate = AnswerRate(std::max(span, std::min(now_ - unqueued_at_, kSpanMost))).count;
     if (places_ == 0) {
       if (!(retries ? IsWorthRetrying(tick) : is_slower || ServesLess(tick, latest, rate))) return 0;

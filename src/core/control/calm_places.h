@@ -56,6 +56,13 @@ class CalmPlaces {
     double at = 0;
     AnswerTimes answers{};
   };
+  struct Arrivals {
+    double open = 0;    // at the last look
+    double recent = 0;  // in about the last second
+    double most = 0;    // of that, since requests wait
+
+    void Count(double seconds, double answered, double open_now, bool is_queued);
+  };
   static constexpr double kUnbounded = std::numeric_limits<double>::infinity();
 
   bool is_retry() const { return ground_ == Ground::kRetry; }
@@ -69,7 +76,7 @@ class CalmPlaces {
   }
   // Returns whether published ports hand over about as many connections as they had in calm.
   bool IsPortSteady() const;
-  bool IsStorm() const;
+  bool IsStorm(const LimitTick& tick) const;
   bool ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const;
   bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const;
   bool IsWorthRetrying(const LimitTick& tick) const;
@@ -94,11 +101,9 @@ class CalmPlaces {
   PageCost cost_;
   double unqueued_at_ = 0;
   double new_work_at_ = -1e9;
-  double open_before_ = 0;
-  double arrivals_ = 0;       // in about the last second
-  double arrivals_most_ = 0;  // since requests wait
-  double passed_ = 0;         // requests a second that published ports let pass in calm
-  double port_share_ = 0;     // a mean of LimitTick::calm_share
+  Arrivals requests_, pages_;
+  double passed_ = 0;      // requests a second that published ports let pass in calm
+  double port_share_ = 0;  // a mean of LimitTick::calm_share
 
   bool is_slower_ = false;  // Since the answers were last timely, one has been too late for any waiting.
   double unworked_ = 0;     // the time with requests inside that no answer's normal time explains

@@ -53,6 +53,32 @@ TEST(CalmPlaces, AStormThatBeginsWithAPauseLosesLittleToTheGuess) {
   }
 }
 
+// Such pauses are common on a busy box. The assets of the calm must not hide the storm, nor count as pages that leave.
+TEST(CalmPlaces, AShortPauseAsAStormBeginsLeavesNoBacklogInASiteWithAssets) {
+  for (const double pause : {0.15, 0.25, 0.8}) {
+    int spoiled = 0;
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      ModelledSite site(seed);
+      site.workers = 2;
+      site.page.seconds = 0.1;
+      site.asset.kind = "2f";
+      site.assets = seed % 2 == 0 ? 5 : 10;
+      site.has_one_connection = true;
+      site.spread = 0.03;
+      site.patience = 3;
+      site.visitors = 0.5 * site.Capacity();
+      site.Run(4 + 0.001 * static_cast<double>(seed));
+      site.visitors = 10 * site.Capacity();
+      site.Run(0.02 * static_cast<double>(seed % 7));
+      site.Stall(pause);
+      site.Run(4.5);
+      spoiled += site.Run(8).whole < 0.85 * 8 * site.Capacity();
+    }
+    fmt::print("a pause of {} s spoils {} of 100 storms\n", pause, spoiled);
+    EXPECT_LE(spoiled, 2) << pause << " s";
+  }
+}
+
 // A guess would keep the queue long for seconds.
 TEST(CalmPlaces, NoGuessDelaysTheRefusalsOfAStormThatFollowsASlowdownOrAWrongGuess) {
   const std::pair<const char*, void (*)(ModelledSite&)> pasts[] = {

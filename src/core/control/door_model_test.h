@@ -315,7 +315,8 @@ class ModelledSite {
       ++seen_.whole;
       seen_.times.push_back(now - visit.began);
     }
-    if (has_one_connection && visit.missing > 0) return Ask({asset, request.visit}, true);
+    if (visit.missing <= 0) return;
+    if (has_one_connection) return Ask({asset, request.visit}, true);
     if (!std::exchange(visit.awaits_page, false)) return;
     for (int i = 0; i < assets; ++i) Ask({asset, request.visit}, true);
   }

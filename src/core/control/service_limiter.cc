@@ -24,6 +24,7 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
           .cores_most = tick.cores_most,
           .calm_share = tick.calm_share,
           .exempt = share.places,
+          .quick = share.quick,
           .boxes = tick.boxes};
 }
 
@@ -32,7 +33,7 @@ QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open, D
   if (share.lasting > 0) door.departures = 0;  // Clients also leave long polls.
   return {.completed = std::max(work.answers.Weight(work.usual), share.mistaken),
           .inside = work.inside,
-          .queued = std::max(std::min(1.0, work.queued), work.queued - share.quick),
+          .queued = std::max(std::min(1.0, work.queued), work.queued - work.quick),
           .open = open,
           .works_for_port = work.is_bypassed && work.shares_processor,
           .usual = work.usual,
