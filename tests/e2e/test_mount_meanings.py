@@ -8,7 +8,7 @@ What docs/VOLUMES.md and docs/COMPOSE.md state as different is drawn in the one 
 - A file beside the compose file is read-only unless it says `rw`. So it always says `ro` or `rw`.
 - A read-only folder travels with the stack, and an edit of it makes a new replica. So each deploy makes new replicas.
 - Files of services stay in a volume, not in the folder beside the file. So only containers are looked into.
-- Where a volume without a name follows a named one, Compose goes on mounting the named one. So no edit does that.
+- Where a volume without a name or a tmpfs replaces another mount, Compose goes on mounting the old one. So no edit does that.
 
 Debian's engine does not know `subpath`, and this one has no network for a file server.
 """
@@ -54,8 +54,8 @@ def target_of(mount: Any) -> str:
     return str(mount["target"]) if isinstance(mount, dict) else (mount + ":" + mount).split(":")[1]
 
 
-def is_named(mount: Any) -> bool:
-    return "source" in mount if isinstance(mount, dict) else mount[0] not in "./" and not mount.startswith("ROOT")
+def is_tmpfs(mount: Any) -> bool:
+    return isinstance(mount, dict) and mount["type"] == "tmpfs"
 
 
 def draw_services(draw: random.Random) -> tuple[Services, Services]:
@@ -72,7 +72,8 @@ def draw_services(draw: random.Random) -> tuple[Services, Services]:
     before = mounts.pop(0)
     target = target_of(before)
     after = draw_mount(draw, target) if draw.random() < 0.7 else None
-    if (after == target or (after is None and target == "/m/kept")) and is_named(before):
+    has_no_source = after == target or is_tmpfs(after) or (after is None and target == "/m/kept")
+    if has_no_source and not is_tmpfs(before) and (before, after) != (target, None):
         after = before
     mounts += [after] if after else []
     draw.shuffle(mounts)
