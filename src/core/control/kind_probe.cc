@@ -119,7 +119,7 @@ void KindProbe::Probe(const ProbeTick& tick) {
   if (evidence > kRoom) {
     phase_ = Phase::kRoom;
     delays_for_ = 0;
-    took_ = (before_.inside_seconds + latest_.inside_seconds) / (before_.answers + latest_.answers);
+    room_ = {.took = (before_.inside_seconds + latest_.inside_seconds) / (before_.answers + latest_.answers)};
     return;
   }
   const bool is_saturated = evidence <= kSaturated && latest_.seconds >= kFirstAnswers * before_.Took();
@@ -129,10 +129,14 @@ void KindProbe::Probe(const ProbeTick& tick) {
 }
 
 void KindProbe::Grant(const ProbeTick& tick) {
-  latest_.Fade(std::exp(-tick.seconds / std::max(kLatestMemory, took_)));
+  latest_.Fade(std::exp(-tick.seconds / std::max(kLatestMemory, room_.took)));
   latest_.Add(tick);
-  places_ = kGain * took_ * latest_.answers / latest_.seconds + kQuietInside;
-  if (!tick.is_held_back || latest_.Took() < kGain * took_) return;
+  // By Little's law, so many requests would be inside if none of them waited.
+  const double explained = room_.took * latest_.answers / latest_.seconds;
+  if (tick.inside > 0) room_.usual_open *= std::exp(-tick.seconds / kOpenMemory);
+  if (tick.is_calm) room_.usual_open = std::max(room_.usual_open, std::min(tick.inside, kGain * explained));
+  places_ = std::max(kGain * explained + kQuietInside, UsualPlaces(room_.usual_open));
+  if (!tick.is_held_back || latest_.Took() < kGain * room_.took) return;
   delays_for_ = kWave;
   Pause();
   before_ = {};
@@ -144,6 +148,14 @@ void KindProbe::Pause() {
   places_ = 0;
   const double least = LetsOthersPass() ? kPauseWhileOthersPass : kPauseOtherwise;
   pause_left_ = pause_ = std::clamp(kPauseGrowth * pause_, least, kPauseMax);
+}
+
+void KindProbe::Adopt(const KindRoom& room) {
+  if (phase_ == Phase::kWatching && pause_ == 0) {
+    phase_ = Phase::kRoom;
+    room_ = room;
+  }
+  room_.usual_open = std::max(room_.usual_open, room.usual_open);
 }
 
 void KindProbe::Step(const ProbeTick& tick) {

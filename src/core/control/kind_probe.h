@@ -6,12 +6,15 @@
 // (a sequential probability ratio test, Wald 1945). The probes of ConcurrencyLimit do that for answers of under 0.7 s.
 //
 // A kind that has room gets twice the places that its answers need at the probed time. Those grow with a crowd of polls.
+// It keeps the places of its usual crowd, which reconnects at once after a deploy or a move.
 // If the verdict was wrong, they make the answers twice as slow, which withdraws it.
 //
 // A probe of saturated replicas makes a wave of answers late. So it needs a sign of room, and the pauses between probes grow.
 //
 // Pure. Times are seconds.
 #pragma once
+
+#include <optional>
 
 #include "core/control/limit_tick.h"
 
@@ -28,8 +31,19 @@ struct ProbeTick {
   double normal = 0;
   AnswerTimes others{};       // of the other kinds that are known to be work
   bool is_held_back = false;  // Requests wait, and the kind has a large part of the limit.
+  bool is_calm = false;       // No request has waited or been refused for seconds.
   bool may_begin = true;      // Neither calm nor the processor shows that the kind is work.
 };
+
+// What is known of a kind whose requests do not wait for each other.
+struct KindRoom {
+  double took = 0;        // the mean time of a request when that was found
+  double usual_open = 0;  // about the most requests inside in the last hour, while none waited
+};
+
+// A crowd whose usual number is known may connect at once.
+inline double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
+inline constexpr double kOpenMemory = 3600;  // of that number, in seconds with open requests
 
 class KindProbe {
  public:
@@ -40,6 +54,12 @@ class KindProbe {
   // Returns whether requests may stay only because of a probe.
   bool may_delay() const { return delays_for_ > 0; }
   bool has_room() const { return phase_ == Phase::kRoom; }
+  // Returns the verdict, once it has lasted into a calm.
+  std::optional<KindRoom> room() const {
+    return has_room() && room_.usual_open >= 1 ? std::optional(room_) : std::nullopt;
+  }
+  // Takes over the verdict of another box or an earlier agent, unless a probe of this one has found otherwise.
+  void Adopt(const KindRoom& room);
 
  private:
   enum class Phase : unsigned char { kWatching, kProbing, kRoom };
@@ -72,8 +92,8 @@ class KindProbe {
 
   Phase phase_ = Phase::kWatching;
   Baseline before_;
-  Span latest_;      // all of a probe, and then the last seconds
-  double took_ = 0;  // the time with which the kind was found to have room
+  Span latest_;  // all of a probe, and then the last seconds
+  KindRoom room_;
   double held_ = 0;  // for how long it has been held back
   double silence_ = 0;
   double places_ = 0;

@@ -125,7 +125,6 @@ class RequestKinds {
   static constexpr double kQuickShare = 0.25;  // of the usual time, below which a kind goes ahead
   static constexpr double kScatteredShare = 1.0 / 3;
   static constexpr double kStuckAfter = 0.3, kPresumedAfter = 1.5, kStaysAfter = 5;
-  static constexpr double kOpenMemory = 3600;
 
   enum class Role : std::uint8_t {
     kWork,
@@ -180,8 +179,6 @@ class RequestKinds {
     // Returns whether nearly all its requests are known to be work. A backlog of those looks like long polls.
     bool IsMostlyWork() const;
   };
-
-  static double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
 
   void AddKinds(double now, const KindsTick& tick);
   void EstimateInside(double now, const KindsTick& tick);

@@ -12,7 +12,8 @@ namespace {
 constexpr double kStorePauseFirst = 5, kStorePauseMax = 1800;  // seconds
 constexpr double kStoredAnswers = 32;  // The late answers of one lock must not outweigh a note.
 constexpr std::string_view kUsualName = "usual";
-constexpr std::string_view kMostlyWork = "work";
+constexpr std::string_view kMostlyWork = "work", kRoom = "room";
+constexpr double kRoomTookMax = 600;  // seconds
 
 bool IsKindName(std::string_view name) {
   return !name.empty() && name.size() <= 12 && std::ranges::all_of(name, [](char c) {
@@ -23,13 +24,17 @@ bool IsKindName(std::string_view name) {
 }  // namespace
 
 // A line has a name, the normal time in microseconds or -1, and the usual number of open requests or -1 for work.
-// kMostlyWork follows if only few requests of the kind last.
+// kMostlyWork follows if only few requests of the kind last. A further line that ends with kRoom has a KindRoom.
 std::string RequestKinds::Text() const {
   std::string text = fmt::format("{} {:.0f} -1\n", kUsualName, usual() * 1e6);
   for (const auto& [name, kind] : kinds_) {
     const bool lasts = !kind.is_doubted &&
                        (kind.role == Role::kLasts || (kind.role == Role::kHolds && kind.usual_open >= 1));
-    if (!IsKindName(name) || (kind.learned < kQuietInside && !lasts)) continue;
+    if (!IsKindName(name)) continue;
+    if (const std::optional<KindRoom> room = kind.probe.room())
+      text += fmt::format("{} {:.0f} {:.0f} {}\n", name, std::min(room->took, kRoomTookMax) * 1e6,
+                          room->usual_open, kRoom);
+    if (kind.learned < kQuietInside && !lasts) continue;
     text += fmt::format("{} {:.0f} {:.0f}", name, kind.learned > 0 ? kind.normal * 1e6 : -1,
                         lasts ? kind.usual_open : -1);
     text += lasts && kind.IsMostlyWork() ? fmt::format(" {}\n", kMostlyWork) : "\n";
@@ -46,6 +51,10 @@ void RequestKinds::Adopt(std::string_view text) {
     if (words[0] == kUsualName && normal_sum_ == 0) RaiseUsual(normal);
     if (!IsKindName(words[0]) || kinds_.size() >= kRequestKindsMax) continue;
     Kind& kind = kinds_[std::string(words[0])];
+    if (words.back() == kRoom) {
+      if (normal_us > 0) kind.probe.Adopt({normal_us / 1e6, std::clamp<double>(usual_open, 0, kLimitMax)});
+      continue;
+    }
     if (usual_open >= 0) {
       if (kind.role == Role::kWork && words.back() != kMostlyWork)
         kind.late_count = std::max(kind.late_count, kQuietInside);
@@ -71,7 +80,11 @@ bool RequestKinds::IsWorthStoring(std::string_view stored) const {
   return std::ranges::any_of(after.kinds_, [&](const auto& entry) {
     const Kind& kind = entry.second;
     const auto old = before.kinds_.find(entry.first);
-    if (old == before.kinds_.end()) return has_work || kind.role != Role::kWork;
+    const std::optional<KindRoom> room = kind.probe.room();
+    if (old == before.kinds_.end()) return has_work || kind.role != Role::kWork || room;
+    const std::optional<KindRoom> old_room = old->second.probe.room();
+    if (room.has_value() != old_room.has_value()) return true;
+    if (room && room->usual_open > UsualPlaces(old_room->usual_open)) return true;
     return kind.role != old->second.role || kind.late_count != old->second.late_count ||
            std::max(kind.normal, old->second.normal) >
                3 * std::min(kind.normal, old->second.normal) + kQuickSeconds ||

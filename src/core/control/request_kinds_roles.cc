@@ -103,8 +103,10 @@ void RequestKinds::RefuteRole(double now, const AnswerTimes& prompt, Kind& kind)
   const bool was_passed = has_refused_ ? kind.late_at == now && whole_.unserved() < kPromptSeconds
                                        : kind.levels.Standing(now, whole_.unserved() + kPresumedAfter) > 0;
   kind.is_doubted = kind.is_doubted && !was_passed && !whole_.HasDoubtedTooLong();
+  // The early answers of a crowd that reconnects come before any of its requests has stayed.
   const bool is_refuted =
-      kind.refuting >= kRefutingAnswers && (kind.role == Role::kHolds || now - kind.late_at > kOpenMemory);
+      kind.refuting >= std::max(kRefutingAnswers, (kind.inside - kQuietInside) / kLateShare) &&
+      (kind.role == Role::kHolds || now - kind.late_at > kOpenMemory);
   if (is_refuted || (kind.is_doubted && prompt.count > 0)) {
     kind.role = Role::kWork;
     kind.overtaken = kind.is_doubted = false;
@@ -126,6 +128,7 @@ void RequestKinds::Probe(double now, double seconds, const KindsTick& tick, cons
       .answers = measured.prompt + measured.late,
       .normal = kind.role == Role::kWork ? kind.normal : 0,
       .is_held_back = now - queued_at_ < 1 && limited > kProbedShare * std::max(0.0, inside_before_),
+      .is_calm = !IsContended(),
       .may_begin = !kind.is_work_in_calm && !MayBeBacklog(now, kind) && !computes};
   if (probed.is_held_back) probed.others = OtherWork(tick, kind);
   if (prompt.count > 0) {

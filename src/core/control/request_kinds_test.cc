@@ -376,6 +376,45 @@ TEST(RequestKinds, NewLongPollsThatAreOftenAnsweredEarlyGetPlaces) {
   EXPECT_LT(still_refusing, ModelSeeds());
 }
 
+// Returns the note of a box that has long held these clients' polls.
+std::string NoteOfPolls(const SitePath& chat, int clients, std::uint64_t seed) {
+  ModelledSite site(seed);
+  site.page.seconds = 0.02;
+  site.visitors = seed % 2 == 0 ? 10 : 0.5;
+  site.Run(12);
+  EXPECT_FALSE(LocksOut(site, clients, clients, [&] { site.Come(chat, 1); }));
+  return site.kinds().Exchange(site.Now(), "").value_or("");
+}
+
+// Of such a crowd, the early answers come first.
+TEST(RequestKinds, KnownLongPollsThatAreOftenAnsweredEarlyReconnectToAnotherBoxAtOnce) {
+  for (const double seconds : {3, 8}) {
+    for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+      SitePath chat = kChat;
+      chat.seconds = seconds;
+      ModelledSite site(seed);
+      site.kinds().Exchange(site.Now(), NoteOfPolls(chat, 1000, seed));
+      site.page.seconds = 0.02;
+      site.visitors = 10;
+      site.Run(30);
+      site.Come(chat, 1000);
+      EXPECT_EQ(site.Run(30).Refused(), 0) << seconds << " s, seed " << seed;
+    }
+  }
+}
+
+TEST(RequestKinds, AStoredVerdictOfRoomIsWithdrawnInAStormOfWork) {
+  ModelledSite site;
+  const std::string note = "1 1000000 40 room\n";
+  site.kinds().Exchange(site.Now(), note);
+  site.visitors = 5 * site.Capacity();
+  site.Run(15);
+  site.kinds().Exchange(site.Now(), note + "2 1000 -1\n");
+  const ModelledSite::Seen seen = site.Run(20);
+  EXPECT_GT(seen.whole, 0.9 * 20 * site.Capacity());
+  EXPECT_LT(seen.inside_max, 40);
+}
+
 TEST(RequestKinds, ANewSlowPageIsServedByAnAppWithRoom) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     ModelledSite site(seed);
