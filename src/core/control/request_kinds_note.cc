@@ -12,7 +12,7 @@ namespace {
 constexpr double kStorePauseFirst = 5, kStorePauseMax = 1800;  // seconds
 constexpr double kStoredAnswers = 32;  // The late answers of one lock must not outweigh a note.
 constexpr std::string_view kUsualName = "usual";
-constexpr std::string_view kMostlyWork = "work", kRoom = "room";
+constexpr std::string_view kMostlyWork = "work", kHasRoom = "room";
 constexpr double kRoomTookMax = 600;  // seconds
 
 bool IsKindName(std::string_view name) {
@@ -24,7 +24,7 @@ bool IsKindName(std::string_view name) {
 }  // namespace
 
 // A line has a name, the normal time in microseconds or -1, and the usual number of open requests or -1 for work.
-// kMostlyWork follows if only few requests of the kind last. A further line that ends with kRoom has a KindRoom.
+// kMostlyWork follows if only few requests of the kind last. A further line that ends with kHasRoom has a KindRoom.
 std::string RequestKinds::Text() const {
   std::string text = fmt::format("{} {:.0f} -1\n", kUsualName, usual() * 1e6);
   for (const auto& [name, kind] : kinds_) {
@@ -33,7 +33,7 @@ std::string RequestKinds::Text() const {
     if (!IsKindName(name)) continue;
     if (const std::optional<KindRoom> room = kind.probe.room())
       text += fmt::format("{} {:.0f} {:.0f} {}\n", name, std::min(room->took, kRoomTookMax) * 1e6,
-                          room->usual_open, kRoom);
+                          room->usual_open, kHasRoom);
     if (kind.learned < kQuietInside && !lasts) continue;
     text += fmt::format("{} {:.0f} {:.0f}", name, kind.learned > 0 ? kind.normal * 1e6 : -1,
                         lasts ? kind.usual_open : -1);
@@ -51,7 +51,7 @@ void RequestKinds::Adopt(std::string_view text) {
     if (words[0] == kUsualName && normal_sum_ == 0) RaiseUsual(normal);
     if (!IsKindName(words[0]) || kinds_.size() >= kRequestKindsMax) continue;
     Kind& kind = kinds_[std::string(words[0])];
-    if (words.back() == kRoom) {
+    if (words.back() == kHasRoom) {
       if (normal_us > 0) kind.probe.Adopt({normal_us / 1e6, std::clamp<double>(usual_open, 0, kLimitMax)});
       continue;
     }
