@@ -49,6 +49,7 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   now_ += seconds;
   if (tick.queued == 0) unqueued_at_ = now_;
   if (tick.is_new_work) new_work_at_ = now_;
+  if (tick.mistaken > 0) late_assets_at_ = now_;
   while (!looks_.empty() && now_ - looks_.front().at > kPromptSeconds) looks_.pop_front();
   if (tick.answers.count > 0) looks_.push_back({now_, tick.answers});
   answered_ += PagesOf(tick.answers, tick);
@@ -116,12 +117,14 @@ bool CalmPlaces::FillsProcessor(const LimitTick& tick) const {
   return cost_.FillsProcessor(tick, AnswerRate(kSpanMost).normal);
 }
 
+bool CalmPlaces::DoAssetsPass() const { return now_ - late_assets_at_ > kSpanMost; }
+
 bool CalmPlaces::IsStorm(const LimitTick& tick) const {
   // If a new kind fills the replicas, late answers do not mean that the usual requests have become slower.
   if (now_ - new_work_at_ < kSpanMost) return true;
   // Assets follow only the pages that are answered, so the pages show a storm sooner than all requests do.
   return !IsPortSteady() && (requests_.most > kSteady * calm_.count + kChance ||
-                             pages_.most > kSteadyPages * PagesOf(calm_, tick) + kChance);
+                             (DoAssetsPass() && pages_.most > kSteadyPages * PagesOf(calm_, tick) + kChance));
 }
 
 // The first answers of a slowdown are its quickest, so their number may show it before their times do.
@@ -199,10 +202,11 @@ void CalmPlaces::Raise(const LimitTick& tick, double span, double needed) {
   const double first_rate = tick.boxes == 1 ? first_inside_ / first_took_ : 0;
   const double rate =
       is_retry() ? std::max(first_rate, WorkRate(std::max(span, first_took_), tick)) : WorkRate(span, tick);
-  // Only pages wait inside, and they leave at their own rate.
+  // Only pages wait inside, and they leave at their own rate, unless a slowdown has hit the assets too.
   const AnswerTimes answers = AnswerRate(span);
+  const bool holds_pages = answers.count > 0 && (DoAssetsPass() || ground_ != Ground::kSlowdown);
   const double page_share =
-      answers.count > 0 ? std::min(1.0, PagesOf(answers, tick) / answers.Weight(tick.usual)) : 1;
+      holds_pages ? std::min(1.0, PagesOf(answers, tick) / answers.Weight(tick.usual)) : 1;
   const double places = std::min({kGain * needed, page_share * rate * TookMost(),
                                   cost_.RateMost(tick, now_ - unqueued_at_) * span,
                                   kLimitMax * std::max<double>(1, tick.replicas)});

@@ -76,6 +76,8 @@ class CalmPlaces {
   }
   // Returns whether published ports hand over about as many connections as they had in calm.
   bool IsPortSteady() const;
+  // Returns whether quick requests are still quick, so that only pages hold places.
+  bool DoAssetsPass() const;
   bool IsStorm(const LimitTick& tick) const;
   bool ServesLess(const LimitTick& tick, const AnswerTimes& latest, double rate) const;
   bool MayHaveIdleWorkers(const LimitTick& tick, const AnswerTimes& answers) const;
@@ -100,7 +102,7 @@ class CalmPlaces {
   double calm_work_ = 0, calm_seconds_ = 0;  // fading sums of AnswerTimes::Weight and of time
   PageCost cost_;
   double unqueued_at_ = 0;
-  double new_work_at_ = -1e9;
+  double new_work_at_ = -1e9, late_assets_at_ = -1e9;
   Arrivals requests_, pages_;
   double passed_ = 0;      // requests a second that published ports let pass in calm
   double port_share_ = 0;  // a mean of LimitTick::calm_share

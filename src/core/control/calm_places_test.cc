@@ -424,5 +424,34 @@ TEST(CalmPlaces, OnlyALossOfThroughputEarnsThemAndNeverAnOverload) {
   EXPECT_EQ(PlacesFor({16, 16 * 0.1, 16 * 4.7}, busy, {}), 0) << "its pages count as lasting";
 }
 
+// Returns the share of the next 25 s that is served. The app has room.
+double ServedWithSlowAssets(int assets, double seconds) {
+  double whole = 0, visits = 0;
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 1000;
+    site.page.seconds = 0.1;
+    site.asset = {"2f", 0.002};
+    site.assets = assets;
+    site.spread = 0.03;
+    site.patience = 10;
+    site.visitors = 8;
+    site.Run(20);
+    site.page.seconds = site.asset.seconds = seconds;
+    const ModelledSite::Seen seen = site.Run(25);
+    site.visitors = 0.001;
+    whole += seen.whole + site.Run(10).whole;
+    visits += seen.visits;
+  }
+  fmt::print("{} assets of {} s: {:.0f} % served\n", assets, seconds, 100 * whole / visits);
+  return whole / visits;
+}
+
+// As when the sessions of an app that serves its own files become slow.
+TEST(CalmPlaces, AssetsThatBecomeAsSlowAsTheirPagesGetPlacesToo) {
+  EXPECT_GT(ServedWithSlowAssets(5, 0.9), 0.8);
+  EXPECT_GT(ServedWithSlowAssets(10, 0.6), 0.6);
+}
+
 }  // namespace
 }  // namespace hs

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace hs {
 namespace {
@@ -24,6 +25,7 @@ constexpr double kRoom = 3, kSaturated = -2;  // logarithms of the odds: 20 to 1
 constexpr double kFirstAnswers =
     0.7;  // of a request's time, in which hardly any further request may be answered
 constexpr double kProbeMost = 15;
+constexpr double kOutdatingAnswers = 20;
 constexpr double kWave = 15;  // in which saturated replicas work off the requests of a probe
 constexpr double kPauseWhileOthersPass = 4, kPauseOtherwise = 20, kPauseGrowth = 3, kPauseMax = 600;
 
@@ -128,6 +130,18 @@ void KindProbe::Probe(const ProbeTick& tick) {
   Pause();
 }
 
+// A deploy may have made the kind ordinary work, for which the places of its former crowd would let a storm in.
+// The first answers of a crowd that connects are quick too, but not for the time of a whole request.
+bool KindProbe::IsOutdated(const ProbeTick& tick) {
+  if (tick.inside > kQuietInside + kEarlyShare * room_.usual_open) {
+    few_ = {};
+  } else if (tick.inside + tick.answers > 0) {
+    few_.Add(tick);
+  }
+  if (few_.answers < kOutdatingAnswers || few_.seconds < room_.took) return false;
+  return std::exchange(few_, {}).Took() < kEarlyShare * room_.took;
+}
+
 void KindProbe::Grant(const ProbeTick& tick) {
   latest_.Fade(std::exp(-tick.seconds / std::max(kLatestMemory, room_.took)));
   latest_.Add(tick);
@@ -136,8 +150,9 @@ void KindProbe::Grant(const ProbeTick& tick) {
   if (tick.inside > 0) room_.usual_open *= std::exp(-tick.seconds / kOpenMemory);
   if (tick.is_calm) room_.usual_open = std::max(room_.usual_open, std::min(tick.inside, kGain * explained));
   places_ = std::max(kGain * explained + kQuietInside, UsualPlaces(room_.usual_open));
-  if (!tick.is_held_back || latest_.Took() < kGain * room_.took) return;
-  delays_for_ = kWave;
+  const bool fills_replicas = tick.is_held_back && latest_.Took() >= kGain * room_.took;
+  if (!fills_replicas && !IsOutdated(tick)) return;
+  if (fills_replicas) delays_for_ = kWave;
   Pause();
   before_ = {};
   held_ = 0;

@@ -7,7 +7,7 @@
 //
 // A kind that has room gets twice the places that its answers need at the probed time. Those grow with a crowd of polls.
 // It keeps the places of its usual crowd, which reconnects at once after a deploy or a move.
-// If the verdict was wrong, they make the answers twice as slow, which withdraws it.
+// The verdict is withdrawn if those places make the answers twice as slow, or if the crowd has gone and the answers are quick.
 //
 // A probe of saturated replicas makes a wave of answers late. So it needs a sign of room, and the pauses between probes grow.
 //
@@ -58,7 +58,7 @@ class KindProbe {
   std::optional<KindRoom> room() const {
     return has_room() && room_.usual_open >= 1 ? std::optional(room_) : std::nullopt;
   }
-  // Takes over the verdict of another box or an earlier agent, unless a probe of this one has found otherwise.
+  // Takes over the verdict of another box or an earlier agent, unless this one probes or has given up a probe.
   void Adopt(const KindRoom& room);
 
  private:
@@ -87,12 +87,14 @@ class KindProbe {
   bool IsDue(const ProbeTick& tick) const;
   void Probe(const ProbeTick& tick);
   double EvidenceOfRoom() const;
+  bool IsOutdated(const ProbeTick& tick);
   void Grant(const ProbeTick& tick);
   void Pause();
 
   Phase phase_ = Phase::kWatching;
   Baseline before_;
   Span latest_;  // all of a probe, and then the last seconds
+  Span few_;     // while requests come, but far fewer are inside than usual
   KindRoom room_;
   double held_ = 0;  // for how long it has been held back
   double silence_ = 0;

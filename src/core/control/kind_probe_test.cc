@@ -54,6 +54,18 @@ TEST(KindProbe, AVerdictIsWithdrawnWhenItsPlacesFillTheReplicas) {
   EXPECT_EQ(kind.probe.places(), 0);
 }
 
+// Each client makes a quick handshake before its poll.
+TEST(KindProbe, AVerdictOutlastsTheFirstAnswersOfACrowdButNotQuickAnswersWithoutOne) {
+  KindProbe probe;
+  probe.Adopt({.took = 8, .usual_open = 1000});
+  for (int step = 1; step <= 100; ++step) probe.Step({.seconds = 0.1, .inside = 10.0 * step, .answers = 10});
+  EXPECT_TRUE(probe.has_room());
+  for (int step = 1; step <= 100; ++step) probe.Step({.seconds = 0.1, .inside = 1, .answers = 1});
+  EXPECT_EQ(probe.places(), 0);
+  probe.Adopt({.took = 8, .usual_open = 1000});
+  EXPECT_FALSE(probe.has_room());
+}
+
 TEST(KindProbe, BeginsSoonerWhileOtherWorkPasses) {
   HeldKind kind;
   kind.tick.others = {.count = 1, .normal = 0.02, .took = 0.02};

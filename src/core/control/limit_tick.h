@@ -59,7 +59,7 @@ struct LimitTick {
   double calm_share = 0;           // as in KindsTick
   bool has_refused = false;        // within kOverloadEcho
   double exempt = 0;               // further open requests, which have places of their own
-  double quick = 0;                // as in KindsShare
+  double quick = 0, mistaken = 0;  // as in KindsShare
   double boxes = kBoxesCounted;    // that may have a replica of the service, up to kBoxesCounted
   bool refuses = false;            // The queue is short now.
 };

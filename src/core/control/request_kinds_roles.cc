@@ -11,7 +11,7 @@ namespace {
 constexpr double kStayedGrowth = 8;
 constexpr double kTricklePauses = 4;
 constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with its load, once a second.
-constexpr double kRefutingAnswers = 20;
+constexpr double kRefutingAnswers = 20, kRefutingEach = 4;  // in all, and for each request inside
 constexpr double kLateShare = 0.1;  // of a kind's answers, from which on it is not mostly work
 constexpr double kSettledAfter = 3;
 constexpr double kProbedShare = 0.2;  // of the limit, from which on a kind is worth a probe
@@ -105,7 +105,7 @@ void RequestKinds::RefuteRole(double now, const AnswerTimes& prompt, Kind& kind)
   kind.is_doubted = kind.is_doubted && !was_passed && !whole_.HasDoubtedTooLong();
   // The early answers of a crowd that reconnects come before any of its requests has stayed.
   const bool is_refuted =
-      kind.refuting >= std::max(kRefutingAnswers, (kind.inside - kQuietInside) / kLateShare) &&
+      kind.refuting >= std::max(kRefutingAnswers, kRefutingEach * (kind.inside - kQuietInside)) &&
       (kind.role == Role::kHolds || now - kind.late_at > kOpenMemory);
   if (is_refuted || (kind.is_doubted && prompt.count > 0)) {
     kind.role = Role::kWork;

@@ -415,6 +415,31 @@ TEST(RequestKinds, AStoredVerdictOfRoomIsWithdrawnInAStormOfWork) {
   EXPECT_LT(seen.inside_max, 40);
 }
 
+// A deploy has made the path of 160 long polls a page of 0.1 s.
+TEST(RequestKinds, ThePlacesOfFormerLongPollsLetNoStormIn) {
+  const std::tuple<const char*, double, double> cases[] = {{"1 3000000 160 room\n", 15, 1.5},
+                                                           {"1 3000000 160 room\n", 15, 5},
+                                                           {"1 -1 160\n", 15, 5},
+                                                           {"1 -1 160\n", 0, 1.3}};
+  for (const auto& [note, calm, storm] : cases) {
+    double whole = 0;
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+      ModelledSite site(seed);
+      site.workers = 2;
+      site.page.seconds = 0.1;
+      site.patience = 3;
+      site.kinds().Exchange(site.Now(), note);
+      site.Run(12);
+      site.visitors = 0.25 * site.Capacity();
+      site.Run(calm);
+      site.visitors = storm * site.Capacity();
+      site.Run(5);
+      whole += site.Run(35).whole / (35 * site.Capacity());
+    }
+    EXPECT_GT(whole / 10, 0.9) << note << calm << " s of calm, " << storm << " times the capacity";
+  }
+}
+
 TEST(RequestKinds, ANewSlowPageIsServedByAnAppWithRoom) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     ModelledSite site(seed);

@@ -25,13 +25,14 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
           .calm_share = tick.calm_share,
           .exempt = share.places,
           .quick = share.quick,
+          .mistaken = share.mistaken,
           .boxes = tick.boxes};
 }
 
 // Returns what the room of the queue follows. Quick requests make no backlog.
 QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open, DoorClients door) {
   if (share.lasting > 0) door.departures = 0;  // Clients also leave long polls.
-  return {.completed = std::max(work.answers.Weight(work.usual), share.mistaken),
+  return {.completed = std::max(work.answers.Weight(work.usual), work.mistaken),
           .inside = work.inside,
           .queued = std::max(std::min(1.0, work.queued), work.queued - work.quick),
           .open = open,
