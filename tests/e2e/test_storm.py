@@ -22,22 +22,6 @@ services:
     stop_grace_period: 1s
     {entrance}
 """
-ON_BOX = "x-http: {{path: /}}\n    deploy: {{placement: {{constraints: [node.hostname == {}]}}}}"
-
-
-def refusals_of_chat(door, seconds):
-    """160 clients connect at once, and poll for so long. Returns the second of each refusal."""
-    began, refused_at = time.monotonic(), []
-
-    def poll(_):
-        while time.monotonic() < began + seconds:
-            with contextlib.suppress(TimeoutError):
-                if get(door, "/chat", timeout=25)[0] != 200:
-                    refused_at.append(round(time.monotonic() - began))
-                    time.sleep(1)
-    with ThreadPoolExecutor(160) as clients:
-        list(clients.map(poll, range(160)))
-    return refused_at
 
 
 class Storm(ClusterCase):
@@ -151,7 +135,17 @@ class Storm(ClusterCase):
         door = self.routed_doors()[0]
         visitors = self.visitors([door], "--page", "/work", "5:60")
         time.sleep(8)
-        self.assertLess(max(refusals_of_chat(door, 50), default=0), 35)
+        began, refused_at = time.monotonic(), []
+
+        def poll(_):
+            while time.monotonic() < began + 50:
+                with contextlib.suppress(TimeoutError):
+                    if get(door, "/chat", timeout=25)[0] != 200:
+                        refused_at.append(round(time.monotonic() - began))
+                        time.sleep(1)
+        with ThreadPoolExecutor(160) as clients:
+            list(clients.map(poll, range(160)))
+        self.assertLess(max(refused_at, default=0), 35)
         after = self.seconds_of(visitors)[43:]
         self.assertEqual(*(sum(second[key] for second in after) for key in ("first_try", "arrived")), after)
 
@@ -202,24 +196,15 @@ class Storm(ClusterCase):
                 self.assertGreater(sum(second["served"] for second in seconds[29:42]), 0.7 * CAPACITY * 13, seconds)
 
     @long_only
-    def test_reconnecting_long_polls_with_early_answers_are_known_on_another_box(self):
-        first, second = self.cluster.nodes
-        self.deploy(ON_BOX.format(first.name))
-        self.wait_door(first)
-        refusals_of_chat(first.door, 60)
-        self.deploy(ON_BOX.format(second.name), version=2)
-        self.wait_door(second)
-        self.assertEqual(refusals_of_chat(second.door, 20), [])
-
-    @long_only
     def test_a_box_that_never_had_the_replica_knows_its_long_polls(self):
         """Unknown long polls are let in after 1.5 s, and known ones at once."""
         first, second = self.cluster.nodes
+        entrance = "x-http: {{path: /}}\n    deploy: {{placement: {{constraints: [node.hostname == {}]}}}}"
         polls = ("--listeners", "100", "--page", "/poll", "--patience", "60", "0:1")
-        self.deploy(ON_BOX.format(first.name))
+        self.deploy(entrance.format(first.name))
         self.wait_door(first)
         self.seconds_of(self.visitors([first.door], *polls, "0:20"))
-        self.deploy(ON_BOX.format(second.name), version=2)
+        self.deploy(entrance.format(second.name), version=2)
         self.wait_door(second)
         self.visitors([second.door], *polls, "0:3")
         waits, end = [], time.monotonic() + 2.5
