@@ -52,11 +52,14 @@ void CalmPlaces::Count(double seconds, const LimitTick& tick) {
   if (tick.mistaken > 0) late_assets_at_ = now_;
   while (!looks_.empty() && now_ - looks_.front().at > kPromptSeconds) looks_.pop_front();
   if (tick.answers.count > 0) looks_.push_back({now_, tick.answers});
-  answered_ += PagesOf(tick.answers, tick);
+  const double pages = PagesOf(tick.answers, tick), stretch = tick.answers.Stretch();
+  answered_ += pages;
+  if (pages > 0.5)
+    refuting_ = stretch <= kTimely && kTimely * stretch * tick.usual <= first_took_ ? refuting_ + pages : 0;
 
   const double open = tick.inside + tick.queued + tick.exempt;
   requests_.Count(seconds, tick.answers.count, open, tick.queued > 0);
-  pages_.Count(seconds, PagesOf(tick.answers, tick), std::max(0.0, open - tick.quick), tick.queued > 0);
+  pages_.Count(seconds, pages, std::max(0.0, open - tick.quick), tick.queued > 0);
   port_share_ *= std::exp(-seconds / kSpanMost);
   if (tick.calm_share > 0) port_share_ += kPortWeight * (tick.calm_share - port_share_);
   if (tick.has_refused) return;  // Refused requests are not counted.
@@ -182,7 +185,7 @@ void CalmPlaces::Begin(Ground ground, const LimitTick& tick, double work_took) {
   tried_ = first_inside_ = tick.inside;
   began_at_ = now_;
   answered_ = PagesOf(tick.answers, tick);
-  places_ = 0;
+  places_ = refuting_ = 0;
 }
 
 double CalmPlaces::TookMost() const {
@@ -234,9 +237,11 @@ bool CalmPlaces::AnswersMore(const LimitTick& tick) const {
 }
 
 bool CalmPlaces::IsOver(const LimitTick& tick, double work_took) const {
-  // More answers than requests that were inside: the pause came from a lock, or from the requests that a port let pass.
+  // More answers than requests that were inside, or timely ones: the pause came from a lock, or from the requests that a
+  // port let pass.
   const bool is_quick_again =
-      now_ < began_at_ + kWaveEarliest * first_took_ && answered_ > kRise * first_inside_ + 0.5;
+      (now_ < began_at_ + kWaveEarliest * first_took_ && answered_ > kRise * first_inside_ + 0.5) ||
+      refuting_ > 1.5;
   if (!is_retry()) return tick.refuses || (ground_ == Ground::kGuess && is_quick_again);
   // Near the capacity, the places may hold the whole queue, and nothing is refused.
   if (!tick.refuses) {

@@ -45,6 +45,8 @@ class CalmPlaces {
   bool is_unproven() const { return places_ > 0 && !is_retry() && now_ < proven_at_; }
   // Returns whether the places rest on a guess. The answers may then have waited, although nothing queues.
   bool is_guess() const { return places_ > 0 && ground_ == Ground::kGuess; }
+  // Returns whether pages come at under half of their highest rate since requests wait. Refused ones do not count.
+  bool HaveArrivalsEbbed() const { return 2 * pages_.recent < pages_.most; }
   // As PageCost::FillsProcessor.
   bool FillsProcessor(const LimitTick& tick) const;
   // AnswerTimes::Useful a second in calm, also of the traffic that only published ports have seen.
@@ -117,6 +119,7 @@ class CalmPlaces {
   double tried_ = 0, proven_at_ = 0;          // the places of the last rise, and when answers show its effect
   double first_took_ = 0, first_inside_ = 0;  // when the places began
   double began_at_ = 0, answered_ = 0;        // and the work that was answered since
+  double refuting_ = 0;  // the pages in a row that were answered in time, and far sooner than those
   Ground ground_ = Ground::kSlowdown;
   double guess_at_ = 0, retry_at_ = 0, retry_pause_ = 0;
   double reached_ =

@@ -53,6 +53,18 @@ TEST(CalmPlaces, AStormThatBeginsWithAPauseLosesLittleToTheGuess) {
   }
 }
 
+// The first answers have waited behind the pages that the ports let pass, and the next ones have not.
+TEST(CalmPlaces, TimelyAnswersEndAGuess) {
+  int spoiled = 0;
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    ModelledSite site(seed);
+    site.page.seconds = 0.7;
+    spoiled += ServedBehindPorts(site, seed, 6, 20) < 0.93;
+  }
+  fmt::print("{} of 60 storms lose over 2 s\n", spoiled);
+  EXPECT_LE(spoiled, 5);
+}
+
 // Such pauses are common on a busy box. The assets of the calm must not hide the storm, nor count as pages that leave.
 TEST(CalmPlaces, AShortPauseAsAStormBeginsLeavesNoBacklogInASiteWithAssets) {
   for (const double pause : {0.15, 0.25, 0.8}) {

@@ -172,7 +172,7 @@ class ModelledSite {
     ServiceLimits limits;
     KindsTick tick;
     std::map<Place, Request> queue;
-    std::map<std::string, double> bodies;
+    std::map<std::string, double> bodies, asked_at;
     double replicas = 1, places = 0, inside = 0, streams = 0;
     std::size_t recent = 0;
     std::uint64_t chosen_at = 0;
@@ -217,8 +217,9 @@ class ModelledSite {
   void Ask(Request request, bool is_begun = false) {
     Box& box = *(request.box = &ChooseBox());
     ++counted_.arrivals;
-    if (box.tick.kinds.size() >= kOpenKindsMax && !box.tick.kinds.contains(request.path.kind))
-      request.path.kind = kFurtherKinds;
+    if (box.asked_at.size() >= kOpenKindsMax && !box.asked_at.contains(request.path.kind))
+      request.path.kind = request.path.kind.ends_with(kAssetMark) ? kFurtherAssets : kFurtherKinds;
+    box.asked_at[request.path.kind] = now;
     const auto& [of_replicas, room, share] = box.limits;
     const auto known = share.orders.find(request.path.kind);
     KindOrder order = known == share.orders.end() ? KindOrder{} : known->second;
@@ -323,9 +324,12 @@ class ModelledSite {
 
   void Look(Box& box) {
     At(now + 0.1, [this, &box] { Look(box); });
+    std::erase_if(box.asked_at,
+                  [this](const auto& entry) { return now - entry.second > ToSeconds(kOpenKindsKept); });
     if (now < rests_until_) return;
     double streams = 0;
     for (auto& [kind, tick] : box.tick.kinds) {
+      if (tick.open + tick.streams > 0) box.asked_at[kind] = now;
       streams += tick.streams;
       if (const auto open = box.bodies.find(kind); open != box.bodies.end())
         tick.seconds += 0.1 * open->second;
@@ -364,5 +368,26 @@ class ModelledSite {
   int busy_ = 0;
   std::uint64_t numbered_ = 0, choices_ = 0;
 };
+
+// Plays a storm of 40 s on pages with assets, of which three ports first let `passed` and up to 12 more through.
+// Returns the share of the capacity that is served from its 5th second on.
+inline double ServedBehindPorts(ModelledSite& site, std::uint64_t seed, std::size_t passed, double factor) {
+  site.assets = 5;
+  site.asset.kind += kAssetMark;
+  site.has_one_connection = true;
+  site.spread = seed % 2 == 0 ? 0.3 : 0.02;
+  site.ports = 3;
+  site.door_share = 1.0 / 3;
+  site.Run(12);
+  site.Bypass(seed % 4);
+  site.Run(0.1 * static_cast<double>(seed % 7) * site.page.seconds);
+  site.Bypass(passed + seed % 10);
+  site.timed_usual = site.page.seconds;
+  site.timed_page = site.each_page_is_new ? 0 : site.page.seconds;
+  site.passed_visitors = 0.1 * site.Capacity();
+  site.visitors = factor * site.Capacity();
+  site.Run(5);
+  return site.Run(35).whole / (35 * site.Capacity());
+}
 
 }  // namespace hs

@@ -97,6 +97,7 @@ class ConcurrencyLimit {
   double working_ = 0;
   double proven_ = 0;      // twice the most requests that were answered at once and in time; it fades
   bool keeps_up_ = false;  // The opening's requests have hardly waited inside.
+  bool is_burst_ = false;  // Few more of them are coming.
 
   double inside_before_ = 0;
   Round round_;

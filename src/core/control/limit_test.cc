@@ -312,6 +312,31 @@ TEST(ConcurrencyLimit, BurstsThatTheLimitSplitsSoonStopWaiting) {
   }
 }
 
+// The limit is still below the workers when the queue is 2.25 s old, so no answer shows saturation.
+TEST(ConcurrencyLimit, AStormOnManySlowWorkersIsNotLetInAsABurst) {
+  for (const auto& [workers, seconds, served_least] :
+       {std::tuple{16, 0.7, 0.8}, {8, 1.0, 0.8}, {8, 1.5, 0.6}}) {
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+      ModelledSite site(seed);
+      site.workers = workers;
+      site.page.seconds = seconds;
+      EXPECT_GT(ServedBehindPorts(site, seed, 6, 20), served_least)
+          << fmt::format("{} workers of {} s, seed {}", workers, seconds, seed);
+    }
+  }
+}
+
+TEST(ConcurrencyLimit, TheLimitOutgrowsAJumpOfTrafficThatTheAppCanServe) {
+  for (const auto& [seconds, visitors] : {std::pair{0.7, 150}, {1.0, 60}, {1.5, 60}, {2.0, 30}}) {
+    ModelledSite site;
+    Become(site, {"", 1000, seconds});
+    site.visitors = 1;
+    site.Run(30);
+    site.visitors = visitors;
+    EXPECT_EQ(site.Run(20).Refused(), 0) << visitors << " a second of " << seconds << " s";
+  }
+}
+
 TEST(ConcurrencyLimit, RequestsThatTakeLongerThanBeforeAreNoOverload) {
   for (const double seconds : {0.1, 0.3, 1.0}) {
     for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {

@@ -60,8 +60,10 @@ void RequestKinds::AddKinds(double now, const KindsTick& tick) {
     if (measured.timed > 0 && !kind.is_timed) TakeTimeOfPort(now, tick, measured, kind);
     // The pages that the door cannot tell apart would look like a crowd of long polls.
     if (name == kFurtherKinds && kind.learned == 0 && usual() >= kQuickSeconds && whole_.HasNewPages()) {
-      kind.normal = usual();
+      kind.normal = TimeOfNewPage();
       kind.learned = kQuietInside;
+      kind.prompt_count = kLearnedMax;
+      kind.is_settled = kind.is_work_in_calm = true;
     }
     kind.seen_at = now;
     if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;
@@ -185,7 +187,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
 
   // A plain service answers in milliseconds, so its requests that stay are no work.
   KindsShare share{.answers = {.count = tick.untimed}, .places = unnamed_.Standing(now, kStuckAfter)};
-  double normal_squares = 0, slowest = 0, doubted = 0, proven = 0;
+  double normal_squares = 0, pages = 0, slowest = 0, doubted = 0, proven = 0;
   for (auto& [name, kind] : kinds_) {
     const auto found = tick.kinds.find(name);
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
@@ -209,6 +211,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
 
     const AnswerTimes work = WorkAmong(answers, measured, kind);
     share.answers.Add(work);
+    if (!IsQuick(kind)) pages += work.count;
     if (work.count > 0) normal_squares += work.normal * work.normal / work.count;
     if (kind.role == Role::kWork || kind.IsMostlyWork()) slowest = std::max(slowest, kind.normal);
     // Where each page has a path of its own, a queue of new kinds pushes the known ones out.
@@ -231,6 +234,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     worked_at_ = now;
     // Only time with answers ages the usual time, so it outlasts an idle night.
     const double fade = std::exp(-std::min(seconds, 1.0) / kUsualMemory);
+    pages_ = pages_ * fade + pages;
     normal_sum_ = normal_sum_ * fade + share.answers.normal + 0.001 * share.answers.count;
     normal_squares_ = normal_squares_ * fade + normal_squares + 1e-6 * share.answers.count;
   }

@@ -38,9 +38,11 @@ inline constexpr char kUploadMark = 'u';
 // The name of a kind of files such as style sheets and images ends with this letter.
 inline constexpr char kAssetMark = 'f';
 
-// While the doors of a box count so many kinds for all services, further ones share this name.
+// While the doors of a box count so many kinds for all services, further pages share one name, and further assets another.
 inline constexpr std::size_t kOpenKindsMax = 300;
-inline constexpr std::string_view kFurtherKinds = "0";
+inline constexpr Duration kOpenKindsKept = 10s;  // in that count, after their last request
+inline constexpr std::string_view kFurtherKinds = "0", kFurtherAssets = "0f";
+static_assert(kFurtherAssets.ends_with(kAssetMark));
 
 // From this use of the processor on, requests may be waiting for each other's.
 inline constexpr double kSharedCores = 0.25;
@@ -192,6 +194,8 @@ class RequestKinds {
 
   // request_kinds_times.cc
   bool MayHoldUpOthers(const KindsTick& tick) const;
+  // Returns the mean over the pages. usual() is longer where their times differ.
+  double TimeOfNewPage() const;
   double GuessNormal(const Kind& kind, bool is_asset) const;
   void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
                    Kind& kind);
@@ -222,8 +226,8 @@ class RequestKinds {
   bool IsWorthStoring(std::string_view stored) const;
 
   std::map<std::string, Kind> kinds_;
-  // Decaying sums over answers, of the normal time and of its square.
-  double normal_sum_ = 0, normal_squares_ = 0;
+  // Decaying sums over answers, of the normal time and of its square, and the number of those that were not quick.
+  double normal_sum_ = 0, normal_squares_ = 0, pages_ = 0;
   WholeWork whole_;
   double stuck_ = 0;    // Kind::Stuck of all work
   double pace_ = 0;     // answers a second

@@ -25,15 +25,21 @@ bool RequestKinds::MayHoldUpOthers(const KindsTick& tick) const {
   return has_refused_ || tick.SharesProcessor() || std::ranges::any_of(tick.kinds, is_in_doubt);
 }
 
+double RequestKinds::TimeOfNewPage() const {
+  return pages_ > 0 ? std::min(usual(), normal_sum_ / pages_) : usual();
+}
+
 // Returns the normal time of a kind whose first answers came while requests waited.
 double RequestKinds::GuessNormal(const Kind& kind, bool is_asset) const {
   const double first = kind.latest.took / kind.latest.count;
   if (kind.unhindered > 0) return first;
   // An asset may have waited behind pages.
   if (is_asset && usual() >= kQuickSeconds) return std::min(first, kQuickShare * kQuickShare * usual());
+  const bool follows_others = first_work_at_ < kind.first_at;
   // New paths in an overload must not raise the limit.
-  if (kind.is_scattered && usual() >= kQuickSeconds) return std::min(first, usual());
-  return first_work_at_ < kind.first_at ? std::min(first / std::max(1.0, stretch_), usual()) : first;
+  if (kind.is_scattered && usual() >= kQuickSeconds)
+    return std::min(first, follows_others ? TimeOfNewPage() : usual());
+  return follows_others ? std::min(first / std::max(1.0, stretch_), usual()) : first;
 }
 
 void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting,
@@ -130,7 +136,8 @@ void RequestKinds::TakeTimeOfPort(double now, const KindsTick& tick, const KindT
 
 void RequestKinds::RaiseUsual(double seconds) {
   if (usual() >= seconds) return;
-  normal_sum_ = kQuietInside * seconds;
+  pages_ = kQuietInside;
+  normal_sum_ = pages_ * seconds;
   normal_squares_ = normal_sum_ * seconds;
 }
 

@@ -23,8 +23,8 @@ void WholeWork::Pass(double now, double seconds, double inside, double usual, bo
   proven_ *= std::exp(-seconds / kCalmMemory);
   latest_.Scale(std::exp(-seconds / kPagesMemory));
   const double took = latest_.count > 0.1 ? latest_.took / latest_.count : 0;
-  late_page_takes_ = took > kTimely * usual ? kLate * took : 0;
-  is_timely_ = took > 0 && late_page_takes_ == 0;
+  late_page_takes_ = kLate * std::max(took, usual);
+  is_timely_ = took > 0 && took <= kTimely * usual;
   if (has_refused && IsBusy()) stormed_at_ = now;
 }
 

@@ -17,7 +17,7 @@ class WholeWork {
   // Takes the prompt answers of a kind that is not quick. `is_new`: its normal time is unknown or a guess.
   void TakePages(const AnswerTimes& answers, double normal, bool is_new);
 
-  // Returns for how long a request must stay to be no late page. It is 0 while work is answered in time.
+  // Returns for how long a request must stay to be no late page.
   double late_page_takes() const { return late_page_takes_; }
   // Returns whether the answers of pages show a busy worker.
   bool IsBusy() const;

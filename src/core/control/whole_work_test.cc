@@ -84,6 +84,37 @@ TEST(WholeWork, PagesThatTheDoorCannotTellApartAreWork) {
   }
 }
 
+// The door's table is full before the first asset is asked for, and stays so, since refused pages are in it too.
+TEST(WholeWork, AStormThatFillsTheDoorsTableOfKindsIsServedBehindAPort) {
+  for (const auto& [workers, seconds, passed] : {std::tuple{4, 0.7, 6U}, {1, 0.2, 15U}}) {
+    double mean = 0;
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+      ModelledSite site(seed);
+      site.workers = workers;
+      site.page.seconds = seconds;
+      site.each_page_is_new = true;
+      const double served = ServedBehindPorts(site, seed, passed, 20);
+      EXPECT_GT(served, 0.7) << workers << " workers, seed " << seed;
+      mean += served / 40;
+    }
+    EXPECT_GT(mean, 0.93) << workers << " workers";
+  }
+}
+
+// The limit lets a page wait inside for longer than a new long poll must stay.
+TEST(WholeWork, NewPagesOfASecondAreNoLongPolls) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 8;
+    site.page.seconds = 1;
+    site.spread = seed % 2 == 0 ? 0.3 : 0.02;
+    site.each_page_is_new = true;
+    site.visitors = 0.15 * site.Capacity();
+    site.Run(30);
+    EXPECT_GT(ServedOfStorm(site), 0.7) << "seed " << seed;
+  }
+}
+
 TEST(WholeWork, ALockInAStormEndsWithItself) {
   ExpectOnSitesWithManyPages(0.6, 0.92, [](ModelledSite& site) {
     site.Run(30);

@@ -30,14 +30,15 @@ std::string RoomOf(const std::string& service, const DoorConfig& config) {
 
 // Of a file's path the first segment and the extension count, and of any other path three segments. So does the name of
 // the first parameter, except for assets. Words with a digit are
-// left out. While the table has many kinds, as under a scan, all new ones share one.
+// left out. While the table has many kinds, as under a scan, new pages share one, and new assets another.
 std::string RenderKind(const DoorConfig& config) {
   return fmt::format(
       R"raw(  http-request set-var(txn.kind) 'path,regsub("^(/[^/]*)/.*([.][a-zA-Z0-9]+)$","\1/\2"),field(1,/,4),regsub("[^/.]*[0-9][^/.]*","",g)'
   http-request set-var(txn.query) 'query,field(1,=),bytes(0,32),regsub("^.*[0-9].*$","")' unless asset
   http-request set-var(txn.kind) method,concat(,txn.kind),concat(?,txn.query),xxh32
   http-request set-var(txn.kind) var(txn.kind),concat({6}) if asset
-  http-request set-var(txn.kind) int({7}) if {{ table_cnt({0}) ge {3} }} !{{ be_name,concat(/,txn.kind),in_table({0}) }}
+  http-request set-var(txn.kind) str({7}) if {{ table_cnt({0}) ge {3} }} !{{ be_name,concat(/,txn.kind),in_table({0}) }}
+  http-request set-var(txn.kind) str({8}) if asset {{ var(txn.kind) -m str {7} }}
   http-request set-var(txn.kind) var(txn.kind),concat({1}) if {{ req.body_size gt {2} }}
   http-request set-var(txn.open) be_name,concat(/,txn.kind)
   http-request track-sc1 var(txn.open) table {0}
@@ -46,7 +47,7 @@ std::string RenderKind(const DoorConfig& config) {
   http-request return status 503 errorfile {5} if {{ var(txn.order) -m int gt 1 }} {{ var(txn.open),table_conn_cur({0}),mul(2),sub(txn.order) gt 0 }}
 )raw",
       kOpenTable, kUploadMark, kUploadBytes, kOpenKindsMax, EscapeWord(KindsPath(config)),
-      EscapeWord(RefusalPath(config)), kAssetMark, kFurtherKinds);
+      EscapeWord(RefusalPath(config)), kAssetMark, kFurtherKinds, kFurtherAssets);
 }
 
 // Each door needs a moment to see a flood, and its earlier requests may still wait for a connection to this box. They would
@@ -63,8 +64,8 @@ std::string RenderKnownFlooder(const std::string& service) {
 
 std::string RenderOpenTable() {
   return fmt::format(
-      "backend {}\n  stick-table type string len 220 size 20k expire 10s store conn_cur,gpt0\n\n",
-      kOpenTable);
+      "backend {}\n  stick-table type string len 220 size 20k expire {}s store conn_cur,gpt0\n\n", kOpenTable,
+      ToSeconds(kOpenKindsKept));
 }
 
 std::string KindsPath(const DoorConfig& config) { return config.dir + "/kinds.map"; }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "core/control/request_kinds.h"
 #include "runtime/door/answers.h"
 #include "runtime/door/door_fixture_test.h"
 #include "runtime/door/server_counts.h"
@@ -111,6 +112,23 @@ TEST_F(DoorWorld, PathsOfOneShapeAreOneKind) {
   EXPECT_TRUE(is_new("/static/css/site.css"));
   EXPECT_FALSE(is_new("/static/a/b/c/print.css"));
   EXPECT_TRUE(is_new("/static/css/site.php"));
+}
+
+TEST_F(DoorWorld, FurtherPagesAndFurtherAssetsAreTwoKinds) {
+  Box& box = MakeBox(1);
+  const DoorServer one = StartReplica("r1", 1, 20001);
+  Apply(box, Web({one}, {one}));
+  ASSERT_TRUE(Eventually([&] { return Ask(box.config.door, "/").status == 200; })) << StatusOf(box);
+  OnLoop([&] { box.door.reset(); });  // An agent would take so many quick answers for a plain service.
+  ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 100"));
+  const auto kinds = [&] { return ParseOpenKinds(AskWorker(box, "show table open")).value()["in_web"]; };
+  for (std::size_t i = 0; i < kOpenKindsMax; ++i)
+    ASSERT_TRUE(Tell(box, fmt::format("set table open key in_other/{} data.gpt0 0", i)));
+  EXPECT_NE(Ask(box.config.door, "/static/site.css").status, 0);
+  EXPECT_TRUE(kinds().contains(std::string(kFurtherAssets)));
+  EXPECT_FALSE(kinds().contains(std::string(kFurtherKinds)));
+  EXPECT_NE(Ask(box.config.door, "/articles/new").status, 0);
+  EXPECT_TRUE(kinds().contains(std::string(kFurtherKinds)));
 }
 
 TEST_F(DoorWorld, AnAddressThatFloodsAtOneDoorGetsNoRoomOfOthersThroughAnother) {
