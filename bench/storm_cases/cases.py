@@ -7,7 +7,7 @@ from typing import Callable
 
 from storm_cases.crowd import Crowd
 from storm_cases.run import Run
-from storm_cases.sites import BLOG, GUNICORN, NODE, PAGES, SCALED, SPLIT, STATIC, WORDPRESS, Site
+from storm_cases.sites import BLOG, GUNICORN, NODE, PAGES, SCALED, SPLIT, STATIC, WIDE, WORDPRESS, Site
 from storm_cases.stage import PROXY, PUBLISHED_PORT, QUIET_HOST, closed_loop_rate, route
 
 LOCK_S = 15
@@ -162,6 +162,8 @@ CASES = {
     "gunicorn": Case(GUNICORN, storm),
     "blog": Case(BLOG, storm),
     "ports-blog": behind_ports(BLOG),
+    "wide": Case(WIDE, storm),
+    "ports-wide": behind_ports(WIDE),
     "pages": Case(PAGES, storm),
     "ports-pages": behind_ports(PAGES),
     "split": Case(SPLIT, storm),

@@ -68,6 +68,9 @@ GUNICORN = Site({"web": _nginx_and_gunicorn("--workers 4"), "db": _POSTGRES}, "B
 BLOG = dataclasses.replace(GUNICORN, page="/articles/{word}", capacity=4 / 0.7).with_keys(
     "web", {"environment": {"PAGE_S": "0.7"}})
 
+WIDE = dataclasses.replace(GUNICORN, capacity=16 / 0.7).with_keys(
+    "web", {**_nginx_and_gunicorn("--workers 16"), "environment": {"PAGE_S": "0.7"}})
+
 PAGES = dataclasses.replace(GUNICORN, page="/articles/{letter}")
 
 SPLIT = (GUNICORN.with_keys("web", {**_nginx("split.conf"), "depends_on": ["app"]})
