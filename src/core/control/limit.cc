@@ -136,8 +136,10 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   if (tick.answers.Weight(tick.usual) > 0.5)
     keeps_up_ = answers.Weight(tick.usual) > 3 && round_.inside_seconds <= kGain * answers.normal;
   if (now - answered_at_ > kTimely * usual) keeps_up_ = false;  // Those of the last rise are overdue.
-  // Steady arrivals are outgrown in time if the replicas have room. Once the deadline refuses some, they seem to have ended.
-  if (now - flushed_at_ < ToSeconds(kQueueDeadline)) is_burst_ = calm_places_.HaveArrivalsEbbed();
+  // Steady arrivals are outgrown in time if the replicas have room. Once the deadline or a full queue refuses some, they
+  // seem to have ended.
+  if (now - flushed_at_ < ToSeconds(kQueueDeadline) && tick.queued < 0.9 * kRoomAtFirst)
+    is_burst_ = calm_places_.HaveArrivalsEbbed();
   const bool can_take_all = (keeps_up_ && is_burst_) || asked <= kUnhindered * tick.inside;
   const bool is_too_slow = can_take_all ? tick.usual >= last_moment / kGrowth
                                         : tick.usual >= last_moment && !tick.shares_processor;

@@ -315,7 +315,7 @@ TEST(ConcurrencyLimit, BurstsThatTheLimitSplitsSoonStopWaiting) {
 // The limit is still below the workers when the queue is 2.25 s old, so no answer shows saturation.
 TEST(ConcurrencyLimit, AStormOnManySlowWorkersIsNotLetInAsABurst) {
   for (const auto& [workers, seconds, served_least] :
-       {std::tuple{16, 0.7, 0.8}, {8, 1.0, 0.8}, {8, 1.5, 0.6}}) {
+       {std::tuple{16, 0.7, 0.8}, {32, 1.0, 0.75}, {8, 1.0, 0.8}, {8, 1.5, 0.6}}) {
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
       ModelledSite site(seed);
       site.workers = workers;

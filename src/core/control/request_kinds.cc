@@ -223,9 +223,10 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     }
     if (kind.role != Role::kWork && kind.is_scattered) proven += std::min(1.0, kind.places);
     AddOpenRequests(now, name, measured, kind, share);
-    // The queue behind a new kind that may be about to get places is no backlog.
+    // The queue behind a new kind that may be about to get places is no backlog. One among many served pages is not about to.
     if (kind.role == Role::kWork && kind.learned == 0 && measured.open >= kNewCrowd &&
-        presumed_after < kOpenMemory && kind.levels.Standing(now, ToSeconds(kQueueDeadline)) == 0)
+        !(kind.is_scattered && whole_.IsBusy()) && presumed_after < kOpenMemory &&
+        kind.levels.Standing(now, ToSeconds(kQueueDeadline)) == 0)
       share.quick += tick.queued;
   }
   share.places += whole_.GrantDoubted(seconds, doubted, proven, tick.boxes);

@@ -101,6 +101,24 @@ TEST(WholeWork, AStormThatFillsTheDoorsTableOfKindsIsServedBehindAPort) {
   }
 }
 
+// Each page soon has as many requests waiting as long polls that connect at once.
+TEST(WholeWork, AStormOnDozensOfNewPagesIsRefusedSoon) {
+  double seconds = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    site.page = {.kind = "1", .seconds = 0.7, .random = true};
+    site.workers = 8;
+    site.visitors = 1;
+    site.Run(30);
+    site.paths = 30;
+    site.visitors = 20 * site.Capacity();
+    site.Run(5);
+    for (int second = 0; second < 20; ++second) seconds += (site.Run(1).Quantile(0.5) > 3) / 20.0;
+  }
+  fmt::print("visits take over 3 s for {:.1f} s\n", seconds);
+  EXPECT_LT(seconds, 2.5);
+}
+
 // The limit lets a page wait inside for longer than a new long poll must stay.
 TEST(WholeWork, NewPagesOfASecondAreNoLongPolls) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
