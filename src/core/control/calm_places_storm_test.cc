@@ -54,7 +54,7 @@ TEST(CalmPlaces, AStormThatBeginsWithAPauseLosesLittleToTheGuess) {
 }
 
 // The first answers have waited behind the pages that the ports let pass, and the next ones have not.
-TEST(CalmPlaces, TimelyAnswersEndAGuess) {
+TEST(CalmPlaces, AWrongGuessBehindAPortSeldomCostsSeconds) {
   int spoiled = 0;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     ModelledSite site(seed);

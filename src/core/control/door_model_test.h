@@ -164,7 +164,8 @@ class ModelledSite {
     std::size_t visit = 0;
     double admitted = 0;
     Box* box = nullptr;
-    double left = 0;  // seconds of work, once it has begun
+    double left = 0;     // seconds of work, once it has begun
+    std::string kind{};  // as the door names it
   };
   using Place = std::tuple<int, double, std::uint64_t>;  // class, order, number
   struct Box {
@@ -217,14 +218,15 @@ class ModelledSite {
   void Ask(Request request, bool is_begun = false) {
     Box& box = *(request.box = &ChooseBox());
     ++counted_.arrivals;
-    if (box.asked_at.size() >= kOpenKindsMax && !box.asked_at.contains(request.path.kind))
-      request.path.kind = request.path.kind.ends_with(kAssetMark) ? kFurtherAssets : kFurtherKinds;
-    box.asked_at[request.path.kind] = now;
+    request.kind = request.path.kind;
+    if (box.asked_at.size() >= kOpenKindsMax && !box.asked_at.contains(request.kind))
+      request.kind = request.kind.ends_with(kAssetMark) ? kFurtherAssets : kFurtherKinds;
+    box.asked_at[request.kind] = now;
     const auto& [of_replicas, room, share] = box.limits;
-    const auto known = share.orders.find(request.path.kind);
+    const auto known = share.orders.find(request.kind);
     KindOrder order = known == share.orders.end() ? KindOrder{} : known->second;
-    order.ahead = order.ahead || (request.path.kind.ends_with(kAssetMark) && (is_begun || !order.is_work));
-    KindTick& tick = box.tick.kinds[request.path.kind];
+    order.ahead = order.ahead || (request.kind.ends_with(kAssetMark) && (is_begun || !order.is_work));
+    KindTick& tick = box.tick.kinds[request.kind];
     const bool is_short = room < kRoomAtFirst;
     const std::size_t queued = box.queue.size();
     const std::size_t before = is_short && queued >= room ? std::min(box.recent, queued) : queued;
@@ -240,7 +242,7 @@ class ModelledSite {
     At(now + ToSeconds(kQueueDeadline), [this, &box, place] {
       if (const auto waited = box.queue.extract(place)) {
         ++seen_.refused[waited.mapped().path.kind];
-        --box.tick.kinds[waited.mapped().path.kind].open;
+        --box.tick.kinds[waited.mapped().kind].open;
       }
     });
   }
@@ -253,7 +255,7 @@ class ModelledSite {
         ++box.inside;
         if (request.path.needs_worker) backlog_.push_back(request);
         if (!request.path.needs_worker) Begin(request);
-        if (request.path.headers_first) ++box.bodies[request.path.kind];
+        if (request.path.headers_first) ++box.bodies[request.kind];
       }
     }
     seen_.inside_max = std::max(seen_.inside_max, static_cast<double>(backlog_.size()) + busy_);
@@ -299,11 +301,11 @@ class ModelledSite {
     const Path& path = request.path;
     Box& box = *request.box;
     if (box.recent > 0 && !box.queue.empty()) --box.recent;
-    KindTick& tick = box.tick.kinds[path.kind];
+    KindTick& tick = box.tick.kinds[request.kind];
     --tick.open;
     path.stream ? ++tick.streams : --box.inside;
     const double took = path.headers_first ? 0 : now - request.admitted;
-    if (path.headers_first) --box.bodies[path.kind];
+    if (path.headers_first) --box.bodies[request.kind];
     if (path.needs_worker) cpu_seconds_ += page_computes;
     if (path.fails) return tick.failed.Add({.count = 1, .took = took});
     ++(took < kPromptSeconds ? tick.prompt : tick.late);

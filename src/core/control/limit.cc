@@ -138,7 +138,7 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   if (now - answered_at_ > kTimely * usual) keeps_up_ = false;  // Those of the last rise are overdue.
   // Steady arrivals are outgrown in time if the replicas have room. Once the deadline or a full queue refuses some, they
   // seem to have ended.
-  if (now - flushed_at_ < ToSeconds(kQueueDeadline) && tick.queued < 0.9 * kRoomAtFirst)
+  if (now - flushed_at_ < ToSeconds(kQueueDeadline) && tick.queued < 0.98 * kRoomAtFirst)
     is_burst_ = calm_places_.HaveArrivalsEbbed();
   const bool can_take_all = (keeps_up_ && is_burst_) || asked <= kUnhindered * tick.inside;
   const bool is_too_slow = can_take_all ? tick.usual >= last_moment / kGrowth

@@ -326,6 +326,17 @@ TEST(ConcurrencyLimit, AStormOnManySlowWorkersIsNotLetInAsABurst) {
   }
 }
 
+TEST(ConcurrencyLimit, ABurstThatNearlyFillsTheQueueIsLetIn) {
+  for (const double seconds : {1.0, 1.4, 2.0}) {
+    ModelledSite site;
+    Become(site, {"", 2000, seconds});
+    site.visitors = 2;
+    site.Run(30);
+    site.Come(site.page, 980);
+    EXPECT_EQ(site.Run(10).Refused(), 0) << seconds << " s";
+  }
+}
+
 TEST(ConcurrencyLimit, TheLimitOutgrowsAJumpOfTrafficThatTheAppCanServe) {
   for (const auto& [seconds, visitors] : {std::pair{0.7, 150}, {1.0, 60}, {1.5, 60}, {2.0, 30}}) {
     ModelledSite site;

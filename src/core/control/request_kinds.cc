@@ -62,8 +62,7 @@ void RequestKinds::AddKinds(double now, const KindsTick& tick) {
     if (name == kFurtherKinds && kind.learned == 0 && usual() >= kQuickSeconds && whole_.HasNewPages()) {
       kind.normal = TimeOfNewPage();
       kind.learned = kQuietInside;
-      kind.prompt_count = kLearnedMax;
-      kind.is_settled = kind.is_work_in_calm = true;
+      kind.is_work_in_calm = true;
     }
     kind.seen_at = now;
     if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;

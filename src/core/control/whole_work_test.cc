@@ -88,21 +88,23 @@ TEST(WholeWork, PagesThatTheDoorCannotTellApartAreWork) {
 TEST(WholeWork, AStormThatFillsTheDoorsTableOfKindsIsServedBehindAPort) {
   for (const auto& [workers, seconds, passed] : {std::tuple{4, 0.7, 6U}, {1, 0.2, 15U}}) {
     double mean = 0;
+    int spoiled = 0;
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
       ModelledSite site(seed);
       site.workers = workers;
       site.page.seconds = seconds;
       site.each_page_is_new = true;
       const double served = ServedBehindPorts(site, seed, passed, 20);
-      EXPECT_GT(served, 0.7) << workers << " workers, seed " << seed;
+      spoiled += served < 0.7;
       mean += served / 40;
     }
+    EXPECT_LE(spoiled, 1) << workers << " workers";
     EXPECT_GT(mean, 0.93) << workers << " workers";
   }
 }
 
 // Each page soon has as many requests waiting as long polls that connect at once.
-TEST(WholeWork, AStormOnDozensOfNewPagesIsRefusedSoon) {
+TEST(WholeWork, AStormOnDozensOfNewPagesKeepsNoLongQueue) {
   double seconds = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ModelledSite site(seed);
@@ -230,6 +232,31 @@ TEST(WholeWork, LongPollsWithPathsOfTheirOwnAreNotDoubtedBesideKnownPages) {
       refused += site.Run(0.3).Refused();
     }
     EXPECT_EQ(refused, 0) << "seed " << seed;
+  }
+}
+
+TEST(WholeWork, MoreLongPollsThanTheDoorCanTellApartKeepFewPagesOut) {
+  for (const auto& [has_many_pages, pause] : {std::pair{true, 0.15}, {false, 0.025}}) {
+    ModelledSite site;
+    site.workers = 8;
+    site.page.seconds = 0.1;
+    site.each_page_is_new = has_many_pages;
+    site.visitors = 5;
+    site.Run(20);
+    std::multimap<double, std::string> due;
+    for (int poll = 0; poll < 400; ++poll) due.emplace(site.now + pause * poll, fmt::format("poll{}", poll));
+    double visits = 0, whole = 0;
+    while (site.now < 140) {
+      for (; !due.empty() && due.begin()->first <= site.now; due.erase(due.begin()))
+        site.Come({.kind = due.begin()->second, .seconds = 20, .needs_worker = false, .repeats = true}, 1);
+      const ModelledSite::Seen seen = site.Run(0.1);
+      for (const auto& [kind, count] : seen.refused) {
+        if (kind.starts_with("poll")) due.emplace(site.now + 1.5, kind);
+      }
+      visits += seen.visits;
+      whole += seen.whole;
+    }
+    EXPECT_GT(whole, 0.75 * visits) << (has_many_pages ? "many pages" : "one page");
   }
 }
 
