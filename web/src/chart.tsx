@@ -131,7 +131,7 @@ interface ChartProps {
 function Chart({ title, name, history, minutes, to, step, curves, marks, onMark }: ChartProps) {
   const data = useMemo(() => table(history, name, curves, to - minutes * 60_000, to, step), [history, minutes, to])
   const place = useRef<HTMLDivElement>(null)
-  const plot = useRef<uPlot>()
+  const plot = useRef<uPlot>(undefined)
   const now = useRef({ marks, onMark, data })
   now.current = { marks, onMark, data }
   useEffect(() => {

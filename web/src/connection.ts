@@ -13,9 +13,13 @@ export type Link =
   | { kind: 'refused'; why: string } // the token is not good, or not any more
 
 export class ApiError extends Error {
-  // `confirmable`: the request would lose data, and confirm=1 lets it.
-  constructor(message: string, readonly status: number, readonly confirmable = false) {
+  readonly status: number
+  readonly confirmable: boolean // The request would lose data, and confirm=1 lets it.
+
+  constructor(message: string, status: number, confirmable = false) {
     super(message)
+    this.status = status
+    this.confirmable = confirmable
   }
 }
 
@@ -38,12 +42,15 @@ export class Connection {
   private others: string[] = []
   private stop = new AbortController()
   private closed = false
+  readonly session: Session
+  private readonly onNews: (news: News) => void
+  private readonly onLink: (link: Link) => void
 
-  constructor(
-    readonly session: Session,
-    private readonly onNews: (news: News) => void,
-    private readonly onLink: (link: Link) => void,
-  ) {}
+  constructor(session: Session, onNews: (news: News) => void, onLink: (link: Link) => void) {
+    this.session = session
+    this.onNews = onNews
+    this.onLink = onLink
+  }
 
   learn(boxes: Iterable<Box>): void {
     const there = [...boxes].filter((box) => isHere(box) && box.address !== '')

@@ -162,7 +162,6 @@ export function useTick(pause: number): number {
 }
 
 // The answer to a GET, asked again whenever `when` changes.
-// eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- the caller knows what the API answers
 export function useAnswer<T>(path: string, when: unknown, wait?: number): { answer?: T; failure?: string } {
   const { connection } = useStore()
   const [result, set] = useState<{ path: string; answer?: T; failure?: string }>({ path })

@@ -14,8 +14,11 @@ export class Tail {
   private kept: Line[] = []
   private readonly known = new Map<string, number>() // what may come again, and how often
   private count = 0
+  private readonly most: number
 
-  constructor(private readonly most: number) {}
+  constructor(most: number) {
+    this.most = most
+  }
 
   // Since when to ask after a break; undefined: for the newest lines, whenever that was.
   resume(): number | undefined {
