@@ -1,8 +1,15 @@
-# Builds for arm64 with Debian's cross compiler. `tools/deps arm64` installs it, and unpacks the libraries into the sysroot.
+# Builds for arm64 with clang, since Debian's cross compiler is too old. `tools/deps arm64` unpacks the libraries into the
+# sysroot, and those of GCC into build/gcc-arm64.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_CXX_COMPILER clang++-22)
+file(GLOB gcc_folder ${CMAKE_CURRENT_LIST_DIR}/../build/gcc-arm64/lib/gcc/aarch64-*/16.*)
+foreach(language C CXX)
+  set(CMAKE_${language}_COMPILER_TARGET aarch64-linux-gnu)
+  set(CMAKE_${language}_FLAGS_INIT --gcc-install-dir=${gcc_folder})
+endforeach()
+set(CMAKE_LINKER_TYPE LLD)
 if("$ENV{XDG_CACHE_HOME}" STREQUAL "")
   set(CMAKE_SYSROOT $ENV{HOME}/.cache/homeostat/roots/arm64)
 else()
@@ -15,5 +22,3 @@ set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig)
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
-# The compiler otherwise notes each function whose calling convention differs from that of g++ 10.
-set(CMAKE_CXX_FLAGS_INIT -Wno-psabi)

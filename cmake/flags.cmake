@@ -29,12 +29,11 @@ target_include_directories(hs_flags INTERFACE ${CMAKE_SOURCE_DIR}/src)
 target_compile_definitions(hs_flags INTERFACE HS_VERSION="${PROJECT_VERSION}")
 target_compile_options(hs_flags INTERFACE ${code_flags} -Wall -Wextra -Wnon-virtual-dtor -Wno-missing-field-initializers)
 if(with_clang)
-  # libstdc++ 12 calls a function that it has deprecated itself, in std::stable_sort.
-  target_compile_options(hs_flags INTERFACE -Wshadow -Wno-deprecated-declarations)
+  target_compile_options(hs_flags INTERFACE -Wshadow)
 else()
-  # g++ 12 is wrong about moved-from variants, Asio's coroutines and string concatenation (GCC bug 105651). It also takes
-  # the files of a unit for headers, and warns that a scoped enumerator shadows a global name.
-  target_compile_options(hs_flags INTERFACE -Wshadow=local -Wno-maybe-uninitialized -Wno-mismatched-new-delete -Wno-restrict
+  # g++ is wrong about moved-from variants and Asio's coroutines. It also takes the files of a unit for headers, and warns
+  # that a scoped enumerator shadows a global name.
+  target_compile_options(hs_flags INTERFACE -Wshadow=local -Wno-maybe-uninitialized -Wno-mismatched-new-delete
                          -Wno-subobject-linkage)
 endif()
 if(HS_WERROR)

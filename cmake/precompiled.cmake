@@ -22,8 +22,8 @@ endif()
 
 set(headers_of_decisions algorithm array charconv chrono cmath deque expected functional map memory optional ranges set span
     string variant vector fmt/format.h fmt/ranges.h)
-# g++ gains nothing from the model. Without it, that build finds an include of ours that is missing.
-if(with_clang)
+# Without the model, the build without batches finds an include of ours that is missing.
+if(HS_BATCHES)
   list(APPEND headers_of_decisions core/contract.h)
 endif()
 set(headers_of_edge ${headers_of_decisions} filesystem fstream future sstream thread boost/json.hpp boost/asio.hpp)
@@ -34,7 +34,7 @@ if(HS_TESTS)
 endif()
 
 string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
-separate_arguments(common UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}} -std=c++2b")
+separate_arguments(common UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}} -std=c++23")
 foreach(kind ${kinds})
   list(TRANSFORM headers_of_${kind} REPLACE ".+" "#include <\\0>\n" OUTPUT_VARIABLE lines)
   string(JOIN "" text ${lines})

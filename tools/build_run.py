@@ -12,8 +12,8 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 JOB_BYTES = 1600 << 20  # with sanitizers twice as much
 EDITED_MAX = 16  # with more files than this, compiling each alone is slower than compiling their batches
-# Seconds of one core for 1,000 lines with clang: in the code of decisions, and elsewhere.
-COSTS = {"quick": (4.8, 2.8), "gcc": (4.8, 2.8), "dev": (10, 4), "fuzz": (10, 4), "tsan": (7, 3.5)}
+# Seconds of one core for 1,000 lines: in the code of decisions, and elsewhere.
+COSTS = {"quick": (6.5, 4), "clang": (4.8, 2.8), "dev": (10, 4), "fuzz": (10, 4), "tsan": (7, 3.5)}
 RELEASE_COSTS = (6.5, 7.5)
 WITHOUT_BATCHES = 2.5  # times as long
 STEP = re.compile(r"\[\d+/\d+\] (?:Building CXX object (\S+))?")
@@ -66,7 +66,7 @@ def configure(folder: pathlib.Path, targets: list[str]) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     note_edited(folder)
     # A folder of an earlier release would keep its compiler.
-    if "HS_BATCHES" not in read(folder / "CMakeCache.txt") or not (folder / "build.ninja").exists():
+    if "CMAKE_CACHE_MAJOR_VERSION:INTERNAL=3" in read(folder / "CMakeCache.txt") or not (folder / "build.ninja").exists():
         quietly("cmake", "--preset", folder.name, "--fresh")
     if "unit_tests" in targets and "HS_TESTS:BOOL=ON" not in read(folder / "CMakeCache.txt"):
         quietly("cmake", "-DHS_TESTS=ON", folder)

@@ -4,8 +4,7 @@
 // coroutines have ended when they return, and Get() takes the result. Effects of the simulator wait in virtual time.
 // Destroying an Async destroys the coroutine with all that it awaits, as when its program is killed.
 //
-// References among the arguments must live until it has ended. Give each co_await a statement of its own, with named
-// arguments: g++ 12 destroys braced temporaries in such a statement twice.
+// References among the arguments must live until it has ended.
 #pragma once
 
 #include <coroutine>

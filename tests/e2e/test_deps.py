@@ -9,7 +9,7 @@ from apt_box import UBUNTU_22, AptBox
 
 DEPS = "/srv/clone/tools/deps"
 AS_USER = "setpriv --reuid=65534 --regid=65534 --clear-groups"
-OTHERS = """cmake ninja-build ccache libcli11-dev protobuf-compiler python3 git nodejs npm ca-certificates mount libssl-dev
+OTHERS = """libc6-dev binutils ninja-build ccache libcli11-dev protobuf-compiler python3 git mount libssl-dev
     libsqlite3-dev libyaml-cpp-dev libfmt-dev libxxhash-dev libprotobuf-dev libarchive-dev libacl1-dev libbz2-dev libexpat1-dev
     liblzma-dev libzstd-dev zlib1g-dev libgtest-dev libgmock-dev libboost-dev""".split()
 
@@ -67,7 +67,7 @@ class Deps(unittest.TestCase):
         self.assertEqual(self.box.installed(), {"theirs", "nftables", "runc"})
 
     def test_an_older_boost_stays_and_the_headers_go_below_build(self) -> None:
-        self.has_build_packages("clang-19", "lld-19")
+        self.has_build_packages("lld")
         self.box.offer("libboost1.74-dev")
         self.box.offer("libboost1.81-dev", "Conflicts: libboost1.74-dev", {"usr/include/boost/json.hpp": "1.81"})
         self.box.install("libboost1.74-dev")
@@ -75,14 +75,21 @@ class Deps(unittest.TestCase):
         self.assertEqual(self.box.installed(), {"others", "libboost1.74-dev"})
         self.assertEqual(self.box.run("cat /srv/clone/build/boost/usr/include/boost/json.hpp"), "1.81")
 
-    def test_gcc_serves_where_there_is_no_clang_19(self) -> None:
+    def test_the_toolchain_does_not_come_from_apt_and_an_old_one_is_named(self) -> None:
         self.box.write("/etc/os-release", UBUNTU_22)
         self.has_build_packages()
-        for name in ("g++", "lld"):
+        for name in ("g++", "cmake", "nodejs", "lld"):
             self.box.offer(name)
         self.box.run(f"{DEPS} build")
-        self.assertEqual(self.box.installed(), {"others", "g++", "lld"})
+        self.assertEqual(self.box.installed(), {"others", "lld"})
         self.assertNotIn("as root", self.box.run(f"{AS_USER} {DEPS} build"))
+        self.box.write("/usr/local/bin/g++", "#!/bin/sh\necho 12.2.0\n")
+        self.box.write("/usr/local/bin/cmake", "#!/bin/sh\necho cmake version 4.10.0\n")
+        said = self.box.run("/srv/clone/tools/build", 1)
+        self.assertIn("g++ 16 or newer (found: 12.2.0)", said)
+        self.assertNotIn("CMake", said)
+        self.box.write("/usr/local/bin/g++", "#!/bin/sh\necho 16.1.0\n")
+        self.assertEqual(self.box.run("/srv/clone/tools/toolchain"), "")
 
     def test_new_services_stay_off_and_others_are_not_touched(self) -> None:
         self.box.offer("theirs", files=service("theirs"))
@@ -129,10 +136,9 @@ class Deps(unittest.TestCase):
 
     def test_a_user_without_sudo_gets_one_command_and_needs_no_test_package(self) -> None:
         self.has_build_packages("libboost1.81-dev")
-        for name in ("clang-19", "lld-19"):
-            self.box.offer(name)
+        self.box.offer("lld")
         self.box.run("chown 65534 /srv/clone")
         self.box.run(self.box.run(f"{AS_USER} {DEPS} build", 1).splitlines()[-1])
-        self.assertEqual(self.box.installed(), {"others", "clang-19", "lld-19"})
+        self.assertEqual(self.box.installed(), {"others", "lld"})
         self.box.install("haproxy")
         self.assertIn("tests that need them are skipped", self.box.run(f"{AS_USER} {DEPS} test"))

@@ -92,7 +92,10 @@ Result<void> NatsDriver::KeepRunning(const BusSettings& settings, const std::vec
 
 void NatsDriver::Keep(const EngineFacts& facts, const std::vector<NodeId>& peers, Seen& seen) {
   EngineStatus& status = seen.status;
-  const std::optional<BusSettings> settings = (std::lock_guard(shared_->mutex), shared_->settings);
+  const std::optional<BusSettings> settings = [this] {
+    const std::lock_guard lock(shared_->mutex);
+    return shared_->settings;
+  }();
   if (!settings) {
     status.state = EngineState::kStarting;
     status.why = "this box has not received the credentials of the message bus yet";

@@ -54,7 +54,6 @@ class Session {
         watchdog_(stream.get_executor(), std::move(close)) {}
 
   Task<void> Run() {
-    // Not as the loop's condition: g++ 12 compiles that into a trap.
     for (bool more = true; more;) more = co_await OneRequest();
   }
 
@@ -248,7 +247,7 @@ class Session {
     const auto adopted = co_await done.Wait(patience, "timed out while verifying the uploaded bundle");
     if (!adopted) co_return co_await Send(ErrorResponse(adopted.error()));
     if (!*adopted) co_return co_await Send(ErrorResponse(adopted->error()));
-    ApiResponse stored;  // named: g++ 12 destroys an aggregate twice that is a temporary of a co_await
+    ApiResponse stored;
     stored.body = "{\"stored\":\"" + store->digest.Hex() + "\"}";
     co_return co_await Send(std::move(stored));
   }
@@ -313,7 +312,6 @@ class Session {
     }
     if (std::holds_alternative<ShowJoinTokenCommand>(result)) {
       const auto token = backend_.JoinToken();
-      // Not within the co_await: g++ 12 evaluates both branches there.
       ApiResponse shown = token ? JoinTokenShown(*token) : ErrorResponse(token.error());
       co_return co_await Send(std::move(shown));
     }

@@ -51,7 +51,6 @@ inline Task<ApiResponse> DoSlowly(ApiBackend& backend, boost::asio::any_io_execu
     backend.SearchRecord(*search, done.Setter());
   if (const auto* copy = std::get_if<CopyRecordCommand>(&command)) backend.CopyRecord(*copy, done.Setter());
   auto answer = co_await done.Wait(patience, "the agent timed out while processing the request");
-  // Not within the co_return: g++ 12 evaluates both branches there.
   ApiResponse response = answer ? *std::move(answer) : ErrorResponse(answer.error());
   co_return response;
 }

@@ -1,6 +1,7 @@
 // Ends replicas, and reports those that have ended.
 #include <errno.h>
 #include <signal.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
