@@ -173,13 +173,12 @@ class DoorWorld : public ::testing::Test {
 
   void TearDown() override {
     for (auto& [name, box] : boxes_) {
-      std::ifstream file(PidPath(box.config));
-      pid_t pid = 0;
-      file >> pid;
       OnLoop([&] { box.door.reset(); });
-      if (pid > 0 && kill(pid, SIGTERM) == 0) {
-        EXPECT_TRUE(Eventually([&] { return !IsListening(MasterSocketPath(box.config)); }));
-      }
+      EXPECT_TRUE(Eventually([&] {
+        const std::vector<pid_t> left = ProcessesOf(box.config);
+        for (const pid_t pid : left) kill(pid, SIGKILL);
+        return left.empty() && !IsListening(MasterSocketPath(box.config));
+      }));
     }
     for (const auto& [name, pid] : replicas_) End(pid);
     work_.reset();

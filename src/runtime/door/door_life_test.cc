@@ -73,7 +73,6 @@ TEST_F(DoorWorld, HaproxyThatIsNotNeededStartsWithTheFirstConnectionAndServesIt)
   EXPECT_TRUE(ProcessesOf(near.config).empty() && ProcessesOf(far.config).empty());
   OnLoop([&] { EXPECT_TRUE(far.door->Serves("web")); });
   EXPECT_EQ(Ask(near.config.door, "/").status, 200);
-  // TearDown() finds them by their pid files.
   EXPECT_TRUE(Eventually([&] { return MasterOf(near) != 0 && MasterOf(far) != 0; }));
 }
 
