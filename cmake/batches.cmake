@@ -1,5 +1,5 @@
 # Which files are compiled as one unit with HS_BATCHES. Most of the compile time goes into templates that every unit
-# instantiates again, so a few large units are fastest. A batch has up to 20,000 lines, and needs up to 1.5 GB.
+# instantiates again, so a few large units are fastest. A batch has up to 20,000 lines, and needs up to 4 GB with g++.
 # Names in unnamed namespaces must differ within a batch.
 #
 # The files in edited.txt of the build folder are compiled alone. tools/build writes that list.

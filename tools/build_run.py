@@ -10,10 +10,11 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-JOB_BYTES = 1600 << 20  # with sanitizers twice as much
+JOB_BYTES = 1600 << 20  # of clang; with sanitizers twice as much
+GCC_JOB_BYTES = 4 << 30
 EDITED_MAX = 16  # with more files than this, compiling each alone is slower than compiling their batches
 # Seconds of one core for 1,000 lines: in the code of decisions, and elsewhere.
-COSTS = {"quick": (6.5, 4), "clang": (4.8, 2.8), "dev": (10, 4), "fuzz": (10, 4), "tsan": (7, 3.5)}
+COSTS = {"quick": (5.5, 3.3), "clang": (4.8, 2.8), "dev": (10, 4), "fuzz": (10, 4), "tsan": (7, 3.5)}
 RELEASE_COSTS = (6.5, 7.5)
 WITHOUT_BATCHES = 2.5  # times as long
 STEP = re.compile(r"\[\d+/\d+\] (?:Building CXX object (\S+))?")
@@ -23,21 +24,33 @@ def read(path: pathlib.Path) -> str:
     return path.read_text(encoding="utf-8", errors="replace") if path.is_file() else ""
 
 
+def room_here(system: pathlib.Path = pathlib.Path("/")) -> tuple[int, int]:
+    """The processors and the bytes of free memory, within the limits of each cgroup above this process."""
+    processors = [len(os.sched_getaffinity(0))]
+    sizes = [int(kib) << 10 for kib in re.findall(r"MemAvailable: +(\d+)", read(system / "proc/meminfo"))]
+    for controller, path in re.findall(r"^\d+:(memory|):/(.*)", read(system / "proc/self/cgroup"), re.M):
+        for group in (pathlib.Path(path), *pathlib.Path(path).parents):
+            folder = system / "sys/fs/cgroup" / controller / group
+            sizes += map(int, re.findall(r"\d+", read(folder / "memory.max") or read(folder / "memory.limit_in_bytes")))
+            quotas = re.findall(r"(\d+) (\d+)", read(folder / "cpu.max"))
+            processors += [-(-int(quota) // int(period)) for quota, period in quotas]
+    return min(processors), min(sizes, default=sys.maxsize)
+
+
 def jobs_here(system: pathlib.Path = pathlib.Path("/"), job_bytes: int = JOB_BYTES) -> int:
-    """As many as the processors and the free memory allow, within the limits of each cgroup above this process."""
+    """As many as the processors and the free memory allow."""
     if given := os.environ.get("HS_JOBS"):
         if not given.isdecimal() or int(given) < 1:
             sys.exit(f"HS_JOBS={given} is not valid: give a number from 1")
         return int(given)
-    limits = [len(os.sched_getaffinity(0))]
-    limits += [(int(kib) << 10) // job_bytes for kib in re.findall(r"MemAvailable: +(\d+)", read(system / "proc/meminfo"))]
-    for controller, path in re.findall(r"^\d+:(memory|):/(.*)", read(system / "proc/self/cgroup"), re.M):
-        for group in (pathlib.Path(path), *pathlib.Path(path).parents):
-            folder = system / "sys/fs/cgroup" / controller / group
-            memory = read(folder / "memory.max") or read(folder / "memory.limit_in_bytes")
-            limits += [int(size) // job_bytes for size in re.findall(r"\d+", memory)]
-            limits += [-(-int(quota) // int(period)) for quota, period in re.findall(r"(\d+) (\d+)", read(folder / "cpu.max"))]
-    return max(1, min(limits))
+    processors, memory = room_here(system)
+    return max(1, min(processors, memory // job_bytes))
+
+
+def choose_compiler(preset: str, memory: int) -> list[str]:
+    """Returns the options of CMake that let clang build where g++ would run out of memory."""
+    fits = preset not in ("quick", "release") or memory >= GCC_JOB_BYTES or "CXX" in os.environ
+    return [] if fits else ["--toolchain", str(ROOT / "cmake/clang.cmake")]
 
 
 def compiled_alone(before: set[str], uncommitted: set[str]) -> set[str]:
@@ -67,7 +80,11 @@ def configure(folder: pathlib.Path, targets: list[str]) -> None:
     note_edited(folder)
     # A folder of an earlier release would keep its compiler.
     if "CMAKE_CACHE_MAJOR_VERSION:INTERNAL=3" in read(folder / "CMakeCache.txt") or not (folder / "build.ninja").exists():
-        quietly("cmake", "--preset", folder.name, "--fresh")
+        if compiler := choose_compiler(folder.name, room_here()[1]):
+            print(f"g++ needs {GCC_JOB_BYTES >> 30} GB of free memory, so clang builds instead", flush=True)
+            if subprocess.run([ROOT / "tools/deps", "clang"], check=False).returncode != 0:
+                sys.exit(1)
+        quietly("cmake", "--preset", folder.name, "--fresh", *compiler)
     if "unit_tests" in targets and "HS_TESTS:BOOL=ON" not in read(folder / "CMakeCache.txt"):
         quietly("cmake", "-DHS_TESTS=ON", folder)
     quietly("ninja", "-C", folder, "build.ninja")
@@ -91,7 +108,8 @@ def about(seconds: float) -> str:
 
 
 def build(folder: pathlib.Path, targets: list[str]) -> int:
-    jobs = jobs_here(job_bytes=2 * JOB_BYTES if folder.name in ("dev", "tsan") else JOB_BYTES)
+    of_clang = 2 * JOB_BYTES if folder.name in ("dev", "tsan") else JOB_BYTES
+    jobs = jobs_here(job_bytes=of_clang if "clang++" in read(folder / "CMakeFiles/rules.ninja") else GCC_JOB_BYTES)
     costs, began = pending_costs(folder, targets), time.monotonic()
     total = sum(costs.values())
     if costs:

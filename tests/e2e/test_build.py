@@ -13,7 +13,7 @@ import needs
 from runner.tables import ROOT
 
 sys.path.append(str(ROOT / "tools"))
-from build_run import EDITED_MAX, compiled_alone, jobs_here  # noqa: E402
+from build_run import EDITED_MAX, choose_compiler, compiled_alone, jobs_here  # noqa: E402
 
 
 class Build(unittest.TestCase):
@@ -35,6 +35,14 @@ class Build(unittest.TestCase):
                     path.parent.mkdir(parents=True, exist_ok=True)
                     path.write_text(text)
                 self.assertEqual(jobs_here(pathlib.Path(system)), jobs)
+
+    @mock.patch.dict(os.environ, clear=True)
+    def test_clang_builds_where_memory_is_short_unless_a_compiler_is_named(self):
+        self.assertEqual(choose_compiler("release", 8 << 30), [])
+        self.assertTrue(pathlib.Path(choose_compiler("release", 2 << 30)[1]).is_file())
+        self.assertEqual(choose_compiler("arm64", 2 << 30), [])
+        os.environ["CXX"] = "g++"
+        self.assertEqual(choose_compiler("release", 2 << 30), [])
 
     def test_edited_files_stay_alone_until_they_are_too_many(self):
         many = {str(number) for number in range(EDITED_MAX)}
