@@ -47,7 +47,7 @@ Result<void> MountOnLayers(const std::filesystem::path& target, const std::vecto
 Result<void> ConfineTo(const std::filesystem::path& target, std::uint64_t cpu_seconds_max) {
   const rlimit cpu{cpu_seconds_max, cpu_seconds_max};
   const bool done = (cpu_seconds_max == 0 || setrlimit(RLIMIT_CPU, &cpu) == 0) &&
-                    chdir(target.c_str()) == 0 && chroot(".") == 0 &&
+                    chdir(target.c_str()) == 0 && chroot(".") == 0 && chdir("/") == 0 &&
                     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && KeepOnly();
   if (!done) return Fail(Reaction::kRetryLater, target.string() + ": " + std::strerror(errno));
   return {};

@@ -101,7 +101,7 @@ Result<void> EnterReplica(const std::string& root, const std::string& user, cons
     if (user == "-") {
       if (auto confined = ConfineTo(root, 0); !confined) return confined;
     } else {
-      if (chdir(root.c_str()) != 0 || chroot(".") != 0) return TransferError(root);
+      if (chdir(root.c_str()) != 0 || chroot(".") != 0 || chdir("/") != 0) return TransferError(root);
       if (auto become = BecomeUser(user); !become) return become;
     }
   }
