@@ -29,7 +29,8 @@ target_include_directories(hs_flags INTERFACE ${CMAKE_SOURCE_DIR}/src)
 target_compile_definitions(hs_flags INTERFACE HS_VERSION="${PROJECT_VERSION}")
 target_compile_options(hs_flags INTERFACE ${code_flags} -Wall -Wextra -Wnon-virtual-dtor -Wno-missing-field-initializers)
 if(with_clang)
-  target_compile_options(hs_flags INTERFACE -Wshadow)
+  # Beast 1.81 uses std::aligned_storage, and clang warns of that in each of our uses.
+  target_compile_options(hs_flags INTERFACE -Wshadow -Wno-deprecated-declarations)
 else()
   # g++ is wrong about moved-from variants and Asio's coroutines. It also takes the files of a unit for headers, and warns
   # that a scoped enumerator shadows a global name.
