@@ -10,7 +10,7 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-JOB_BYTES = 1600 << 20  # of clang; with sanitizers twice as much
+JOB_BYTES = 2200 << 20  # of clang; with sanitizers twice as much
 GCC_JOB_BYTES = 4 << 30
 EDITED_MAX = 16  # with more files than this, compiling each alone is slower than compiling their batches
 # Seconds of one core for 1,000 lines: in the code of decisions, and elsewhere.

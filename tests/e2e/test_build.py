@@ -24,9 +24,9 @@ class Build(unittest.TestCase):
                  "sys/fs/cgroup/user/shell/memory.max": "max\n", "sys/fs/cgroup/user/cpu.max": "max 100000\n"}
         for why, files, jobs in (
                 ("one for each processor", {}, 8),
-                ("a box of 4 GB", {"proc/meminfo": "MemAvailable:    3600000 kB\n"}, 2),
+                ("a box of 6 GB", {"proc/meminfo": "MemAvailable:    5500000 kB\n"}, 2),
                 ("at least one", {"proc/meminfo": "MemAvailable:     900000 kB\n"}, 1),
-                ("the limit of a parent", {"sys/fs/cgroup/user/memory.max": f"{4 << 30}\n"}, 2),
+                ("the limit of a parent", {"sys/fs/cgroup/user/memory.max": f"{5 << 30}\n"}, 2),
                 ("a container with cgroup v1", {"sys/fs/cgroup/memory/memory.limit_in_bytes": f"{2 << 30}\n"}, 1),
                 ("docker run --cpus 2.5", {"sys/fs/cgroup/cpu.max": "250000 100000\n"}, 3)):
             with self.subTest(why), tempfile.TemporaryDirectory() as system:
