@@ -1,8 +1,9 @@
 cmake_minimum_required(VERSION 4.4)
 project(homeostat VERSION 0.6.0 LANGUAGES C CXX)
 string(COMPARE EQUAL ${CMAKE_CXX_COMPILER_ID} Clang with_clang)
-if(NOT with_clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
-  message(FATAL_ERROR "The build needs GCC 16 or newer. ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}")
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 OR (with_clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "The build needs GCC 16 or clang 22. ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "A build folder keeps its first compiler, so delete ${CMAKE_BINARY_DIR} to choose another.")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
