@@ -115,6 +115,9 @@ def build(folder: pathlib.Path, targets: list[str]) -> int:
     if costs:
         print(f"building build/{folder.name}, {jobs} at a time: {about(max(total / jobs, *costs.values()))} "
               "if nothing is cached", flush=True)
+        if room_here()[1] < JOB_BYTES:
+            print(f"warning: with under {JOB_BYTES >> 20} MB of free memory the build may stall. "
+                  "Run tools/package on a larger machine, and install that package here", file=sys.stderr, flush=True)
     with subprocess.Popen(["ninja", f"-j{jobs}", *targets], cwd=folder, stdout=subprocess.PIPE, text=True,
                           errors="replace") as ninja:
         for line in ninja.stdout or []:
