@@ -1,6 +1,7 @@
 // A Node app with pages, assets, long polls and web sockets on one event loop.
 // A page blocks that loop for 50 ms, as rendering does, but uses no CPU.
-// /search only waits for a third party, for 200 ms. After /slow-down that takes 1.5 s.
+// /search only waits for a third party, for 200 ms. After /slow-down that takes 1.5 s, and after /hang 10 s.
+// /poll is a long poll, and a page for a request with the header X-Page.
 const crypto = require('crypto');
 const fs = require('fs');
 const http = require('http');
@@ -23,8 +24,9 @@ const server = http.createServer((request, response) => {
   if (request.url === '/health') return response.end('ok');
   if (request.url === '/listeners') return response.end(String(listeners));
   if (request.url === '/slow-down') return response.end(String(searchMs = 1500));
+  if (request.url === '/hang') return response.end(String(searchMs = 10000));
   if (request.url === '/search') return setTimeout(() => response.end('Chat room'), searchMs);
-  if (request.url === '/poll') {
+  if (request.url === '/poll' && !request.headers['x-page']) {
     countUntilClosed(response);
     const timer = setTimeout(() => response.end('No news'), POLL_MS);
     return response.on('close', () => clearTimeout(timer));

@@ -108,6 +108,15 @@ def slower_dependency(run: Run, usual: float = 15, later: float = 15) -> None:
     run.report_failures("failed although the app has room", crowd)
 
 
+def hanging_endpoint(run: Run) -> None:
+    crowd = run.visitors("visitors", [(0.25 * run.stage.capacity(), run.seconds)])
+    run.start("searchers", [(4, run.seconds)], "--page", "/search", "--marker", run.stage.site.marker, "--patience", "15")
+    time.sleep(run.calm.stop)
+    run.stage.ask_replica("/hang")
+    run.finish()
+    run.report_failures("failures of the other pages' visitors", crowd)
+
+
 def start_listeners(run: Run, count: int, *words: str) -> Crowd:
     ramp = max(1, run.calm.stop // 3)
     return run.start("listeners", [(0, ramp), (0, run.seconds - ramp)], "--listeners", str(count), "--marker", "No news",
@@ -140,7 +149,7 @@ def escape(run: Run, words: tuple[str, ...], least: int = 85) -> None:
 
 def escape_as_poll(run: Run) -> None:
     start_listeners(run, 50, "--page", "/poll")
-    escape(run, ("--page", "/poll?page={n}"))
+    escape(run, ("--page", "/poll", *headers("X-Page: 1")))
 
 
 def headers(*lines: str) -> tuple[str, ...]:
@@ -188,6 +197,7 @@ CASES = {
     "ports-slower": Case(behind_ports(NODE).site, slower_dependency, ()),
     "slower-busier": Case(NODE, functools.partial(slower_dependency, usual=6, later=30), ()),
     "ports-slower-busier": Case(behind_ports(NODE).site, functools.partial(slower_dependency, usual=6, later=30), ()),
+    "hanging": Case(NODE, hanging_endpoint, ()),
     "polls": Case(NODE, functools.partial(reconnect, words=("--page", "/poll")), ()),
     "sockets": Case(NODE, functools.partial(reconnect, words=("--page", "/socket", "--web-socket")), ()),
     "escape-upgrade": Case(GUNICORN, functools.partial(escape, words=headers(*UPGRADE)), (5,)),

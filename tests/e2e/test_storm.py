@@ -130,6 +130,25 @@ class Storm(ClusterCase):
         seconds = self.seconds_of(self.visitors(doors, "--page", "/compute/viral", "--patience", "5", "50:12"))
         self.assertGreater(sum(second["served"] for second in seconds[6:12]), 0.5 * 6 / 0.3, seconds)
 
+    def test_an_endpoint_that_hangs_keeps_no_healthy_page_out(self):
+        doors = self.routed_doors()
+        self.assertEqual(get(doors[0], "/cache/6")[0], 200)
+        self.visitors(doors, "--page", "/api", "--patience", "15", "5:26")
+        seconds = self.seconds_of(self.visitors(doors, "--page", "/other", "--patience", "5", "4:26"))
+        served, arrived = (sum(second[key] for second in seconds) for key in ("first_try", "arrived"))
+        self.assertGreater(served, 0.95 * arrived, seconds)
+
+    @long_only
+    def test_a_storm_under_the_path_of_long_polls_has_the_limit(self):
+        doors = self.routed_doors()
+        for _ in range(4):
+            self.assertEqual(get(doors[0], "/compute")[0], 200)
+        self.visitors(doors, "--listeners", "10", "--page", "/poll", "--patience", "60", "0:1", "0:44")
+        storm = self.visitors(doors, "--page", "/poll", "--header", "X-Compute: 1", "--patience", "5", "0:15", "20:30")
+        time.sleep(30)
+        seconds = self.seconds_of(storm)
+        self.assertGreater(sum(second["served"] for second in seconds[27:45]), 0.5 * 18 / 0.3, seconds)
+
     @long_only
     def test_new_long_polls_that_are_often_answered_early_get_places(self):
         door = self.routed_doors()[0]

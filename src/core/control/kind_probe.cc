@@ -24,7 +24,7 @@ constexpr double kStepRoots =
 constexpr double kRoom = 3, kSaturated = -2;  // logarithms of the odds: 20 to 1 for room, 7 to 1 against
 constexpr double kFirstAnswers =
     0.7;  // of a request's time, in which hardly any further request may be answered
-constexpr double kProbeMost = 15;
+constexpr double kProbeMost = 15, kSuspectSilence = 1.5;
 constexpr double kOutdatingAnswers = 20;
 constexpr double kWave = 15;  // in which saturated replicas work off the requests of a probe
 constexpr double kPauseWhileOthersPass = 4, kPauseOtherwise = 20, kPauseGrowth = 3, kPauseMax = 600;
@@ -176,6 +176,9 @@ void KindProbe::Adopt(const KindRoom& room) {
 void KindProbe::Step(const ProbeTick& tick) {
   if (tick.seconds <= 0) return;
   delays_for_ -= tick.seconds;
+  const bool looks_like_polls =
+      before_.Took() > kProbedSeconds && (before_.early >= kEarlyLeast || silence_ > kSuspectSilence);
+  is_suspect_ = tick.is_held_back && tick.may_begin && (phase_ != Phase::kWatching || looks_like_polls);
   switch (phase_) {
     case Phase::kWatching:
       return Watch(tick);

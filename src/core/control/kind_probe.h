@@ -51,6 +51,8 @@ class KindProbe {
   // Returns the places that the kind gets beyond the limit.
   double places() const { return places_; }
   bool is_probing() const { return phase_ == Phase::kProbing; }
+  // Returns whether the kind fills the limit with requests that may be long polls.
+  bool is_suspect() const { return is_suspect_; }
   // Returns whether requests may stay only because of a probe.
   bool may_delay() const { return delays_for_ > 0; }
   bool has_room() const { return phase_ == Phase::kRoom; }
@@ -92,6 +94,7 @@ class KindProbe {
   void Pause();
 
   Phase phase_ = Phase::kWatching;
+  bool is_suspect_ = false;
   Baseline before_;
   Span latest_;  // all of a probe, and then the last seconds
   Span few_;     // while requests come, but far fewer are inside than usual

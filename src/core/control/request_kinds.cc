@@ -65,7 +65,8 @@ void RequestKinds::AddKinds(double now, const KindsTick& tick) {
       kind.is_work_in_calm = true;
     }
     kind.seen_at = now;
-    if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;
+    kind.is_upload = name.ends_with(kUploadMark);
+    if (kind.is_upload && kind.role == Role::kWork) kind.role = Role::kHolds;
   }
   if (usual() < kQuickSeconds && tick.timed >= kQuickSeconds)
     RaiseUsual(std::min(kPromptSeconds, tick.timed));
@@ -97,8 +98,10 @@ void RequestKinds::EstimateInside(double now, const KindsTick& tick) {
 void RequestKinds::CompareKinds(double now, const KindsTick& tick) {
   double work = 0;
   stuck_ = 0;
+  has_suspect_ = false;
   for (const auto& [name, of] : tick.kinds) {
     const Kind& kind = kinds_.at(name);
+    has_suspect_ = has_suspect_ || kind.probe.is_suspect();
     if (kind.role == Role::kWork || kind.is_doubted) work += of.open + of.prompt;
     if (kind.role == Role::kWork) stuck_ += kind.Stuck(now);
   }
@@ -111,7 +114,7 @@ void RequestKinds::CompareKinds(double now, const KindsTick& tick) {
 
 // Returns the prompt and late answers of the requests that had no place of their own, with their normal time.
 AnswerTimes RequestKinds::WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const {
-  if (kind.role != Role::kWork && kind.places >= tick.open) return {};
+  if (kind.passed > 0 || (kind.role != Role::kWork && kind.places >= tick.open)) return {};
   // The time of a long poll is no wait.
   const double late_seconds = kind.role == Role::kWork ? tick.late_seconds : 0;
   prompt.Add({.count = tick.late, .took = std::max(late_seconds, tick.late * kPromptSeconds)});
@@ -132,7 +135,7 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
                                    KindsShare& share) const {
   if (tick.streams - std::exchange(kind.streams, tick.streams) >= std::max(2.0, tick.prompt / 2))
     kind.streamed_at = now;
-  share.places += std::min(kind.places + kind.probe.places(), tick.open);
+  share.places += std::min(std::max(kind.places, kind.passed) + kind.probe.places(), tick.open);
   if (kind.role == Role::kLasts) share.lasting += kind.places;
   const double limited = tick.open - (kind.role == Role::kWork ? 0 : kind.places);
   if (kind.normal > kPresumedAfter) share.slow.Add({.count = limited, .normal = limited * kind.normal});
@@ -156,10 +159,11 @@ void RequestKinds::AddOpenRequests(double now, const std::string& name, const Ki
   }
   if (kind.stalled) {
     share.orders[name].open_max = static_cast<std::uint32_t>(kind.places + kQuietInside + tick.streams);
-  } else if (is_quick) {
-    share.orders[name].ahead = true;
   } else if (is_mistaken || kind.kept_pages_out) {
     share.orders[name].is_work = true;
+  } else if (is_quick || (has_suspect_ && kind.is_work_in_calm && kind.is_scattered)) {
+    // Known pages do not wait behind a crowd that may be long polls, and their answers tell whether it is.
+    share.orders[name].ahead = true;
   }
 }
 
@@ -178,7 +182,8 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   AddKinds(now, tick);
   if (MayHoldUpOthers(tick)) held_up_at_ = now;
   EstimateInside(now, tick);
-  const double presumed_after = PresumedAfter(now, tick);
+  WatchStrain(now, tick);
+  const double presumed_after = PresumedAfter(tick);
   CompareKinds(now, tick);
   whole_.Pass(now, seconds, inside_before_, usual(), has_refused);
   quick_at_work_ = AreQuickKindsAtWork();
@@ -196,7 +201,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
         answers.took >= kQuickShare * usual() * answers.count)
       whole_.TakePages(answers, kind.normal, kind.learned <= 1);
     if (tick.SharesProcessor()) kind.unhindered = 0;
-    if (answers.count > 0 && !kind.probe.is_probing())
+    if (answers.count > 0 && !kind.probe.is_probing() && kind.passed == 0)
       LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
     share.is_new_work = share.is_new_work || IsNewWork(tick, kind);
     RaiseGuess(seconds, tick, measured, kind);
@@ -207,6 +212,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     RefuteRole(now, answers, kind);
     Probe(now, seconds, tick, measured, answers, kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);
+    FindPassedRequests(now, answers, kind);
 
     const AnswerTimes work = WorkAmong(answers, measured, kind);
     share.answers.Add(work);
@@ -239,7 +245,9 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     normal_squares_ = normal_squares_ * fade + normal_squares + 1e-6 * share.answers.count;
   }
   // After a deploy of a quicker version, the sums remember times that no kind has any more.
-  if (slowest > 0 && usual() > slowest) normal_squares_ = normal_sum_ * slowest;
+  // The note of a site with many pages may name only its assets, which say nothing about that.
+  const bool knows_no_page = slowest < kQuickSeconds && whole_.HasNewPages();
+  if (slowest > 0 && usual() > slowest && !knows_no_page) normal_squares_ = normal_sum_ * slowest;
   first_work_at_ = usual() < kQuickSeconds ? kNever : std::min(first_work_at_, now);
   pace_ = pace_ * std::exp(-seconds) + share.answers.count;
   busy_ = busy_ * std::exp(-seconds) + share.answers.normal;

@@ -7,7 +7,8 @@
 //  1. While requests wait, a normal time rises only back to a value that it has lately had, or for a kind that calm has not timed.
 //     An overload never becomes the norm, and neither does a failure.
 //  2. Only the replicas' answers and the elapsed time decide. A kind that lasts and is answered promptly all the same
-//     keeps only its usual number of places, and those that a probe has earned. So no header or path escapes the limit.
+//     keeps only its usual number of places, and those that a probe has earned. It gets no further ones while the
+//     replicas compute for unknown work. So no header or path escapes the limit.
 //  3. What calm has shown to be mostly work gets no places for a backlog of its own.
 //  4. In a lock, all known kinds together get places at the pace of one.
 //  5. At most kRequestKindsMax kinds are remembered, beside those with open requests.
@@ -44,6 +45,7 @@ inline constexpr Duration kOpenKindsKept = 10s;  // in that count, after their l
 inline constexpr std::string_view kFurtherKinds = "0", kFurtherAssets = "0f";
 static_assert(kFurtherAssets.ends_with(kAssetMark));
 
+inline constexpr double kComputingCores = 0.05;
 // From this use of the processor on, requests may be waiting for each other's.
 inline constexpr double kSharedCores = 0.25;
 
@@ -73,7 +75,7 @@ struct KindsTick {
   DoorClients door{};
   double boxes = kBoxesCounted;  // as in LimitTick
 
-  bool Computes() const { return cores >= 0.05; }
+  bool Computes() const { return cores >= kComputingCores; }
   // Returns whether requests may be waiting for each other's processor.
   bool SharesProcessor() const { return cores >= kSharedCores; }
   // Returns whether a published port has let requests in before these.
@@ -146,7 +148,9 @@ class RequestKinds {
     double inside = 0;  // an estimate of its requests in the replicas
     double streams = 0;
     double places = 0;
-    double refuting = 0;        // prompt answers since a request last stayed
+    double passed = 0;    // its requests that hang or are slow while other pages are answered in time
+    double refuting = 0;  // prompt answers since a request last stayed
+    bool is_upload = false;
     bool is_lone = false;       // It has fewer than kQuietInside requests.
     bool is_scattered = false;  // It is lone, or a small part of the open work.
     bool is_doubted = false;    // It was presumed to last while lone, and no page has passed it since.
@@ -210,14 +214,20 @@ class RequestKinds {
 
   // request_kinds_roles.cc
   void CountLateAnswers(double now, double prompt, double late, Kind& kind) const;
+  void WatchStrain(double now, const KindsTick& tick);
+  // Returns whether known pages show that the requests inside wait for each other.
+  bool IsStrained() const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
-  double PresumedAfter(double now, const KindsTick& tick) const;
+  double PresumedAfter(const KindsTick& tick) const;
   bool MayBeBacklog(double now, const Kind& kind) const;
   void PromoteRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
   void RefuteRole(double now, const AnswerTimes& prompt, Kind& kind) const;
   void Probe(double now, double seconds, const KindsTick& tick, const KindTick& measured,
              const AnswerTimes& prompt, Kind& kind) const;
   AnswerTimes OtherWork(const KindsTick& tick, const Kind& kind) const;
+  void FindPassedRequests(double now, const AnswerTimes& prompt, Kind& kind) const;
+  double PlacesOfCrowd(double now, const KindTick& tick, double prompt, bool is_answered,
+                       const Kind& kind) const;
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
 
   // request_kinds_note.cc
@@ -241,11 +251,16 @@ class RequestKinds {
   bool has_refused_ = false;
   bool quick_at_work_ = false;
   bool is_filled_by_port_ = false;
+  bool computes_ = false;  // clearly more than in calm
+  // The replicas compute, and little of that is known work. So requests with places of their own may be work.
+  bool has_hidden_work_ = false;
+  bool has_suspect_ = false;  // KindProbe::is_suspect of any kind
   double looked_at_ = 0;
   double queued_at_ = -1e9, unqueued_at_ = 0;
   double first_work_at_ = kNever;  // since when the usual time is that of work
   double held_up_at_ = -1e9;       // when requests may last have waited behind other work
-  double worked_at_ = -1e9;        // when work was last answered
+  double strained_at_ = -1e9;
+  double worked_at_ = -1e9;  // when work was last answered
 
   std::string adopted_;
   double exchanged_at_ = 0;

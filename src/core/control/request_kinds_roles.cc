@@ -14,7 +14,10 @@ constexpr double kSeenWithin = 1.25;  // An idle box sees new requests only with
 constexpr double kRefutingAnswers = 20, kRefutingEach = 4;  // in all, and for each request inside
 constexpr double kLateShare = 0.1;  // of a kind's answers, from which on it is not mostly work
 constexpr double kSettledAfter = 3;
-constexpr double kProbedShare = 0.2;  // of the limit, from which on a kind is worth a probe
+// Pages that a queue lets in together make each other wait for less than kStrainedSeconds.
+constexpr double kStalledLeast = 0.5, kStrainedSeconds = 1, kStrainLasts = 3;
+constexpr double kExplainedShare = 0.5;  // of a core
+constexpr double kProbedShare = 0.2;     // of the limit, from which on a kind is worth a probe
 
 }  // namespace
 
@@ -50,20 +53,39 @@ void RequestKinds::CountLateAnswers(double now, double prompt, double late, Kind
   kind.is_settled = kind.is_settled || now - kind.few_stay_since >= kSettledAfter;
 }
 
-// Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
-double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
-  double stalled = 0, inside = 0;
-  for (const auto& [name, kind] : kinds_) {
-    if (kind.role != Role::kWork) continue;
-    inside += kind.inside;
-    if (kind.learned <= 1 || now - kind.prompt_at <= kPresumedAfter) continue;
-    const double patience = std::max(1.0, 3 * kind.normal);
-    if (kind.levels.Standing(now, std::max(patience, now - unqueued_at_ - 1e-3)) > 0) return kOpenMemory;
-    stalled += kind.levels.Standing(now, patience);
+void RequestKinds::WatchStrain(double now, const KindsTick& tick) {
+  AnswerTimes pages;
+  bool stalls = false;
+  for (const auto& [name, of] : tick.kinds) {
+    const Kind& kind = kinds_.at(name);
+    if (kind.role != Role::kWork || kind.learned <= kGuessed || IsQuick(kind) || kind.probe.has_room() ||
+        kind.passed > 0)
+      continue;
+    pages.Add({of.prompt + of.late, (of.prompt + of.late) * kind.normal, of.seconds + of.late_seconds});
+    // Behind a queue, the requests inside are an estimate. Only those from before it are certainly inside.
+    const double patience = std::max(kStalledLeast, kLate * kind.normal);
+    const bool is_certain = queued_at_ == now || now - queued_at_ > patience;
+    stalls = stalls || (is_certain && now - kind.prompt_at > patience &&
+                        kind.levels.Standing(now, std::max(patience, now - unqueued_at_ - 1e-3)) > 0);
   }
-  // Behind a queue, the requests inside are an estimate. A few pages may all be waiting there.
-  if (stalled > inside / 3) return kOpenMemory;
-  if (tick.Computes()) return 3 * kStaysAfter;
+  if (pages.count > 0 && pages.Stretch() <= kTimely) {
+    strained_at_ = -1e9;
+  } else if (stalls || (pages.Stretch() > kLate && pages.took > kStrainedSeconds * pages.count)) {
+    strained_at_ = now;
+  }
+  // An app may have a single thread. A slow dependency makes pages late too, so only the processor shows hidden work.
+  const double core = tick.cores_most > 0 ? std::min(1.0, tick.cores_most) : 1;
+  computes_ = tick.cores - background_cores_ >= kSharedCores * core;
+  has_hidden_work_ =
+      computes_ && busy_ < kExplainedShare * core / tick.boxes && whole_.unserved() > kStrainedSeconds;
+}
+
+bool RequestKinds::IsStrained() const { return looked_at_ - strained_at_ < kStrainLasts; }
+
+// Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
+double RequestKinds::PresumedAfter(const KindsTick& tick) const {
+  if (IsStrained()) return kOpenMemory;
+  if (tick.cores - background_cores_ >= kComputingCores) return 3 * kStaysAfter;
   return std::clamp(3 * usual(), kPresumedAfter, ToSeconds(kQueueDeadline) - kSeenWithin);
 }
 
@@ -148,19 +170,54 @@ AnswerTimes RequestKinds::OtherWork(const KindsTick& tick, const Kind& kind) con
   return answers;
 }
 
+// Pages that pass the requests of a known kind do not wait for them, so those take no part of the limit.
+void RequestKinds::FindPassedRequests(double now, const AnswerTimes& prompt, Kind& kind) const {
+  const double wait = std::max(kStuckAfter, kStalledTimes * kind.normal);
+  const double passed_after = whole_.unserved() + std::max(kPresumedAfter, wait);
+  const bool is_passed = now - kind.prompt_at > passed_after && kind.levels.Standing(now, passed_after) > 0;
+  // Its requests may keep pages out for a moment, so only late pages or quick answers of its own end that.
+  const bool stays_passed = kind.passed > 0 && prompt.took >= wait * prompt.count && !IsStrained() &&
+                            whole_.unserved() < 3 * kStaysAfter;
+  // In a storm, the kind may be working off a backlog of its own.
+  const bool is_apart = (is_passed || stays_passed) && (kind.stalled || !has_refused_);
+  kind.passed = kind.role == Role::kWork && kind.learned > kGuessed && is_apart
+                    ? std::min(kPresumedMax, kind.levels.Standing(now, wait))
+                    : 0;
+}
+
+// Returns the places of a kind that lasts. A storm may have its path, so requests beyond its usual crowd earn theirs by staying.
+double RequestKinds::PlacesOfCrowd(double now, const KindTick& tick, double prompt, bool is_answered,
+                                   const Kind& kind) const {
+  // The handshakes of new clients are answered promptly, and their polls need places before they have stayed.
+  const double counted = kind.is_upload || (is_answered && !IsContended()) ? 0 : kind.usual_open;
+  const double usual = std::max(UsualPlaces(kind.usual_open),
+                                counted + kStayedGrowth * (kind.Stayed(now, kStaysAfter) - counted));
+  // Pages that share a processor are answered in waves, with seconds between them.
+  const double beyond = kind.usual_open + 2;
+  const bool has_stayed =
+      (kind.Stayed(now, kPresumedAfter) >= beyond && !computes_ && !IsStrained()) ||
+      (kind.levels.Standing(now, kPresumedAfter) >= beyond && now - kind.prompt_at > kStaysAfter);
+  const bool grows = kind.usual_open < 1 || kind.is_upload ? !is_answered : has_stayed;
+  if (!grows) return std::min(tick.open, std::max(usual, kind.places - prompt));
+  const double passed = now - worked_at_ < kStaysAfter ? kind.levels.Standing(now, kStuckAfter) : 0;
+  return std::min(tick.open, usual + kPresumedMax + passed);
+}
+
 void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick, double prompt,
                                Kind& kind) const {
   const bool lasts = kind.role != Role::kWork, is_work = !lasts || kind.IsMostlyWork();
   const bool is_answered = now - kind.prompt_at < std::max(1.0, kGain * kind.normal);
   if (lasts) kind.usual_open *= std::exp(-seconds / kOpenMemory * (tick.open > 0));
+  if (!is_work && !kind.is_upload && (has_hidden_work_ || (kind.is_scattered && IsStrained()))) {
+    kind.places =
+        std::min(tick.open, std::max(UsualPlaces(kind.usual_open), kind.places - prompt - tick.late));
+    kind.stalled = false;
+    return;
+  }
   if (lasts && (is_work ? is_answered && !IsContended() : now - queued_at_ > kStaysAfter))
     kind.usual_open = std::max(kind.usual_open, kind.levels.Standing(now, kStaysAfter));
   if (lasts && (!is_work || (is_answered && !IsContended()))) {
-    const double usual =
-        std::max(UsualPlaces(kind.usual_open), kStayedGrowth * kind.Stayed(now, kStaysAfter));
-    const double passed = now - worked_at_ < kStaysAfter ? kind.levels.Standing(now, kStuckAfter) : 0;
-    kind.places = std::min(
-        tick.open, is_answered ? std::max(usual, kind.places - prompt) : usual + kPresumedMax + passed);
+    kind.places = PlacesOfCrowd(now, tick, prompt, is_answered, kind);
     kind.stalled = false;
     return;
   }

@@ -1,9 +1,10 @@
 """An app that holds connections open.
 
 /held says how many, /held/poll how many of a kind. Two workers share the paths of WORK_SECONDS. /wait needs none.
-All requests of /compute share one processor, as those of PHP do.
+All requests of /compute share one processor, as those of PHP do. So does any request with the header X-Compute.
 /fail/5 makes /page answer with status 500 at once for 5 s. /cache/5 does the same with status 200.
 /query takes 0.03 s during that time of /cache, and otherwise 0.8 s. It needs no worker.
+/api takes 0.1 s during that time, and otherwise 10 s. /other always takes 0.1 s.
 /chat is a long poll that a message ends after 3 s on average.
 """
 
@@ -28,7 +29,8 @@ upset = {"fail": 0.0, "cache": 0.0}  # until when
 
 async def serve(reader, writer):
     try:
-        path = (await reader.readuntil(b"\r\n\r\n")).split()[1].decode()
+        head = await reader.readuntil(b"\r\n\r\n")
+        path = "/compute" if b"\nx-compute:" in head.lower() else head.split()[1].decode()
         if path in HEADS:
             writer.write(HEADS[path])
             held[writer] = path
@@ -50,6 +52,10 @@ async def serve(reader, writer):
             await asyncio.sleep(random.expovariate(1 / 3))
         if word == "query":
             await asyncio.sleep(0.03 if time.monotonic() < upset["cache"] else 0.8)
+        if word == "other":
+            await asyncio.sleep(0.1)
+        if word == "api":
+            await asyncio.sleep(0.1 if time.monotonic() < upset["cache"] else 10)
         for _ in range(60 if path.startswith("/compute") else 0):
             end = time.monotonic() + 0.005
             while time.monotonic() < end:
