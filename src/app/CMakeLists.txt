@@ -9,7 +9,7 @@ add_subdirectory(batch_pool)
 add_subdirectory(install)
 add_subdirectory(pool)
 add_subdirectory(stage)
-hs_program(homeostat main.cc up_verb.cc sim_verb.cc scale_verb.cc calls_verb.cc rehearse.cc rehearse_pool.cc curve_text.cc sites_figure.cc
+hs_program(homeostat main.cc up_verb.cc sim_verb.cc scale_verb.cc calls_verb.cc rehearse.cc rehearse_pool.cc curve_text.cc sites_figure.cc storms_figure.cc
            DEPS hs_agent hs_cli hs_batch_pool hs_install_verbs hs_pool_verbs hs_sim hs_stage)
 hs_optimized_first(homeostat)
 hs_optimized_first(unit_tests)

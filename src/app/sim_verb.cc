@@ -13,6 +13,7 @@
 #include "app/rehearse.h"
 #include "app/sites_figure.h"
 #include "app/stage/serve_stage.h"
+#include "app/storms_figure.h"
 #include "core/model/pool.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/scenario_words.h"
@@ -29,6 +30,7 @@ struct SimWords {
   std::uint64_t seeds = 10;
   std::uint64_t rollouts = 0;
   std::uint64_t sites = 0;
+  std::uint64_t storms = 0;
   std::size_t nodes_min = 5;
   std::size_t nodes_max = 9;
   std::string span = "60s";
@@ -219,6 +221,11 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
                   "simulate this many random apps with their users, each with and without self-healing; "
                   "compares the impact on users")
       ->check(CLI::Range(1, 1'000'000));
+  sim->add_option("--storms", words->storms,
+                  "simulate this many random sites in a storm, a lock or a slowdown, each with and without "
+                  "overload control; prints the share of visits that are served")
+      ->excludes("--sites", "--rollouts", "--seeds", "--for")
+      ->check(CLI::Range(1, 1'000'000));
   auto stage = std::make_shared<StageWords>();
   auto* serve =
       sim->add_option(
@@ -255,6 +262,10 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
     if (words->sites > 0) {
       if (app.count("--json") > 0) return PrintDrawnSites(words->seed, words->sites);
       exit_code = RunSitesFigure(words->seed, words->sites, words->verbose, words->events);
+      return;
+    }
+    if (words->storms > 0) {
+      exit_code = RunStormsFigure(words->seed, words->storms, words->verbose, words->events);
       return;
     }
     if (words->rollouts > 0) {

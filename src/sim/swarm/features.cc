@@ -36,6 +36,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kLastWord, "last word", 0.15, 2},
     {Feature::kFullBoxes, "full boxes", 0.12, 13},
     {Feature::kPools, "pools", 0.25},
+    {Feature::kStorms, "storms", 1},
 };
 
 const FeatureRow& RowOf(Feature feature) {

@@ -40,6 +40,7 @@
 #include "sim/stacks/releases.h"
 #include "sim/stacks/small_disks.h"
 #include "sim/stacks/timed_runs.h"
+#include "sim/storms/storm_seed.h"
 #include "sim/swarm/faults.h"
 #include "sim/swarm/garbage.h"
 #include "sim/volumes/path_writers.h"
@@ -369,6 +370,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return true;  // the boxes start with them
     case Feature::kPools:
       return true;  // RunPoolSeed demands its orders itself
+    case Feature::kStorms:
+      return true;  // RunStormSeed demands its visits itself
     case Feature::kRegions:
       return had_regions_;
     case Feature::kTraffic:
@@ -491,6 +494,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
     if (Prng storm(Mix64(seed ^ 0x570a3ULL)); storm.Chance(0.4))
       RunBottleneckSeed(like, options, storm, result);
   }
+  if (result.features.contains(Feature::kStorms)) RunStormSeed(GeneratorOf(seed, Feature::kStorms), result);
   return result;
 }
 

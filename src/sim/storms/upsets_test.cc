@@ -1,11 +1,10 @@
-#include "core/control/service_limiter.h"
-
+// What can happen during a storm or before it, on the model of a site's doors.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "core/control/door_model_test.h"
+#include "sim/storms/modelled_site_test.h"
 
-namespace hs {
+namespace hs::sim {
 namespace {
 
 struct Upset {
@@ -349,35 +348,6 @@ TEST(ServiceLimiter, ALongLockLeavesOneProcessorLittleToWorkOff) {
   }
 }
 
-// Returns the room after a look every 100 ms.
-std::uint32_t RoomAfter(Duration length, const QueueTick& tick, QueueRoom& room, Time& now) {
-  for (const Time end = now + length; now < end;) room.Step(now += 100ms, tick);
-  return room.room();
-}
-
-TEST(ServiceLimiter, ASilentServiceBehindAPortGetsAShortQueueIfItComputes) {
-  for (const bool works_for_port : {false, true}) {
-    QueueRoom room;
-    Time now = Time{} + 1s;
-    RoomAfter(1s, {}, room, now);
-    now += 1min;
-    const QueueTick full{
-        .inside = 4, .queued = 9, .open = true, .works_for_port = works_for_port, .usual = 0.5};
-    EXPECT_EQ(RoomAfter(1500ms, full, room, now), kRoomAtFirst);
-    EXPECT_EQ(RoomAfter(2s, full, room, now), works_for_port ? kRoomMin : kRoomAtFirst);
-  }
-}
-
-TEST(ServiceLimiter, TheShortQueueOfASlowSiteOutlastsAnEmptyMoment) {
-  QueueRoom room;
-  Time now = Time{} + 1s;
-  QueueTick tick{.completed = 0.2, .inside = 3, .queued = 30, .usual = 0.5};
-  EXPECT_EQ(RoomAfter(3s, tick, room, now), kRoomMin);
-  tick.queued = 0;
-  EXPECT_EQ(RoomAfter(500ms, tick, room, now), kRoomMin);
-  EXPECT_EQ(RoomAfter(1s, tick, room, now), kRoomAtFirst);
-}
-
 TEST(ServiceLimiter, AStormIsRefusedWithinHalfASecond) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ModelledSite site(seed);
@@ -410,4 +380,4 @@ TEST(ServiceLimiter, ABoxThatJoinsInAStormKnowsThatASometimesSlowPageIsWork) {
 }
 
 }  // namespace
-}  // namespace hs
+}  // namespace hs::sim

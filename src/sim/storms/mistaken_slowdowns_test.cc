@@ -4,10 +4,9 @@
 
 #include <tuple>
 
-#include "core/control/calm_places.h"
-#include "core/control/door_model_test.h"
+#include "sim/storms/modelled_site_test.h"
 
-namespace hs {
+namespace hs::sim {
 namespace {
 
 constexpr std::uint64_t kMistakenSeeds = 10;
@@ -275,4 +274,4 @@ TEST(CalmPlaces, TheBacklogOfALockIsNoSlowdown) {
 }
 
 }  // namespace
-}  // namespace hs
+}  // namespace hs::sim
