@@ -208,7 +208,12 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     RestoreNormal(seconds, answers, kind);
     // The first pages of an overflow wait behind those that the port has let pass.
     const bool may_follow_pages = tick.timed > 0 && kind.is_scattered && !kind.is_lone;
-    PromoteRole(now, answers, std::max(presumed_after, may_follow_pages ? kStaysAfter : 0), kind);
+    // Pages that wait for a database use no more of the replica's processor than in calm.
+    const bool may_be_page = tick.Computes() && kind.is_scattered;
+    PromoteRole(
+        now, answers,
+        std::max({presumed_after, may_follow_pages ? kStaysAfter : 0, may_be_page ? 3 * kStaysAfter : 0}),
+        kind);
     RefuteRole(now, answers, kind);
     Probe(now, seconds, tick, measured, answers, kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);

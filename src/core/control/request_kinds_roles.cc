@@ -56,18 +56,20 @@ void RequestKinds::CountLateAnswers(double now, double prompt, double late, Kind
 void RequestKinds::WatchStrain(double now, const KindsTick& tick) {
   AnswerTimes pages;
   bool stalls = false;
+  double inside = 0, stalled = 0;
   for (const auto& [name, of] : tick.kinds) {
     const Kind& kind = kinds_.at(name);
-    if (kind.role != Role::kWork || kind.learned <= kGuessed || IsQuick(kind) || kind.probe.has_room() ||
-        kind.passed > 0)
-      continue;
+    if (kind.role != Role::kWork || kind.probe.has_room() || kind.passed > 0) continue;
+    inside += kind.inside;
+    if (kind.learned <= 1 || IsQuick(kind)) continue;
     pages.Add({of.prompt + of.late, (of.prompt + of.late) * kind.normal, of.seconds + of.late_seconds});
-    // Behind a queue, the requests inside are an estimate. Only those from before it are certainly inside.
     const double patience = std::max(kStalledLeast, kLate * kind.normal);
-    const bool is_certain = queued_at_ == now || now - queued_at_ > patience;
-    stalls = stalls || (is_certain && now - kind.prompt_at > patience &&
-                        kind.levels.Standing(now, std::max(patience, now - unqueued_at_ - 1e-3)) > 0);
+    if (now - kind.prompt_at <= patience || (queued_at_ < now && now - queued_at_ <= patience)) continue;
+    // Behind a queue, the requests inside are an estimate. Only those from before it are certainly inside.
+    stalls = stalls || kind.levels.Standing(now, std::max(patience, now - unqueued_at_ - 1e-3)) > 0;
+    stalled += kind.levels.Standing(now, std::max(kStrainedSeconds, patience));
   }
+  stalls = stalls || stalled > inside / 3;
   if (pages.count > 0 && pages.Stretch() <= kTimely) {
     strained_at_ = -1e9;
   } else if (stalls || (pages.Stretch() > kLate && pages.took > kStrainedSeconds * pages.count)) {
