@@ -224,7 +224,6 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
   sim->add_option("--storms", words->storms,
                   "simulate this many random sites in a storm, a lock or a slowdown, each with and without "
                   "overload control; prints the share of visits that are served")
-      ->excludes("--sites", "--rollouts", "--seeds", "--for")
       ->check(CLI::Range(1, 1'000'000));
   auto stage = std::make_shared<StageWords>();
   auto* serve =
