@@ -371,7 +371,7 @@ bool SeedRun::HasWorked(Feature feature) const {
     case Feature::kPools:
       return true;  // RunPoolSeed demands its orders itself
     case Feature::kStorms:
-      return true;  // RunStormSeed demands its visits itself
+      return true;  // RunStormSeed runs a site in every seed
     case Feature::kRegions:
       return had_regions_;
     case Feature::kTraffic:
