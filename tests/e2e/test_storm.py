@@ -150,6 +150,17 @@ class Storm(ClusterCase):
         self.assertGreater(sum(second["served"] for second in seconds[27:45]), 0.5 * 18 / 0.3, seconds)
 
     @long_only
+    def test_a_crowd_of_polls_under_the_path_of_a_page_keeps_nobody_out(self):
+        doors = self.routed_doors()
+        visitors = self.visitors(doors, "--page", "/feed", "8:40")
+        time.sleep(15)
+        polls = self.visitors(doors, "--listeners", "200", "--page", "/feed", "--header", "X-Poll: 1", "--patience", "30",
+                              "0:2", "0:23")
+        after = self.seconds_of(visitors)[25:40] + self.seconds_of(polls)[10:25]
+        self.assertGreater(sum(second["served"] for second in after), 150, after)
+        self.assertEqual(sum(second["refused"] for second in after), 0, after)
+
+    @long_only
     def test_new_long_polls_that_are_often_answered_early_get_places(self):
         door = self.routed_doors()[0]
         visitors = self.visitors([door], "--page", "/work", "5:60")

@@ -10,6 +10,8 @@ namespace {
 
 // Times are seconds.
 constexpr double kFlowMemory = 2;
+// The age of an unfinished answer, over that of one that ends: a half in steady traffic, and the same in a wave.
+constexpr double kUnfinishedAge = 2.0 / 3;
 constexpr double kOverdueTimes = 10;
 constexpr double kNewCrowd = 16;  // So many requests of a new kind may be long polls that connect at once.
 constexpr double kUsualMemory = 60;
@@ -32,18 +34,23 @@ bool RequestKinds::Lasts(const std::string& kind) const {
 
 // Returns the prompt answers, without their normal time.
 AnswerTimes RequestKinds::TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const {
-  kind.unfinished_seconds += tick.seconds;
-  AnswerTimes answers{.count = tick.prompt};
-  if (answers.count > 0) answers.took = std::exchange(kind.unfinished_seconds, 0);
-  if (tick.open == 0) kind.unfinished_seconds = 0;
-  const bool were_late = answers.took > kPromptSeconds * answers.count;
-  if (were_late) answers = {};
-  if (were_late || tick.late > 0) kind.late_at = now;
+  // Only the sum of the times of open-ended answers is known. Those that have not ended keep their share of it.
+  // Otherwise the first answer of a crowd would look like a long poll.
+  kind.unfinished_seconds += tick.open_ended.took;
+  AnswerTimes ended{.count = tick.open_ended.count};
+  if (ended.count > 0)
+    ended.took = kind.unfinished_seconds * ended.count / (ended.count + kUnfinishedAge * tick.unfinished);
+  kind.unfinished_seconds = tick.open == 0 ? 0 : kind.unfinished_seconds - ended.took;
+  AnswerTimes answers{.count = tick.prompt - ended.count,
+                      .took = std::max(0.0, tick.seconds - tick.open_ended.took)};
+  const bool were_late = ended.took > kPromptSeconds * ended.count;
+  if (!were_late) answers.Add(ended);
+  const double late = tick.late + (were_late ? ended.count : 0);
+  if (late > 0) kind.late_at = now;
   if (answers.count > 0 && std::exchange(kind.prompt_at, now) < 0) kind.first_at = now;
   if (tick.failed.count > 0) kind.failed_at = now;
   kind.latest.Scale(std::exp(-seconds / kStaysAfter));
   kind.latest.Add(answers);
-  const double late = were_late ? tick.prompt + tick.late : tick.late;
   kind.flowing = kind.flowing * std::exp(-seconds / kFlowMemory) +
                  (2 * answers.took + kPromptSeconds * late) / kFlowMemory;
   // While pages fail at once, their few late answers would make them look like long polls.
@@ -176,14 +183,12 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   (tick.queued > 0 ? queued_at_ : unqueued_at_) = now;
   const bool waiting = now - queued_at_ < 1;
   const bool quiet = !waiting && inside_before_ <= kQuietInside;
-  if (!IsContended())
-    background_cores_ += (tick.cores - background_cores_) * (1 - std::exp(-seconds / kStaysAfter));
-  background_cores_ = std::min(background_cores_, tick.cores);
+  WatchProcessor(seconds, tick);
   AddKinds(now, tick);
   if (MayHoldUpOthers(tick)) held_up_at_ = now;
   EstimateInside(now, tick);
   WatchStrain(now, tick);
-  const double presumed_after = PresumedAfter(tick);
+  const double presumed_after = PresumedAfter();
   CompareKinds(now, tick);
   whole_.Pass(now, seconds, inside_before_, usual(), has_refused);
   quick_at_work_ = AreQuickKindsAtWork();
@@ -212,7 +217,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     const bool may_be_page = tick.Computes() && kind.is_scattered;
     PromoteRole(
         now, answers,
-        std::max({presumed_after, may_follow_pages ? kStaysAfter : 0, may_be_page ? 3 * kStaysAfter : 0}),
+        std::max({presumed_after, may_follow_pages ? kStaysAfter : 0, may_be_page ? kComputedMost : 0}),
         kind);
     RefuteRole(now, answers, kind);
     Probe(now, seconds, tick, measured, answers, kind);

@@ -9,7 +9,7 @@
 //  2. Only the replicas' answers and the elapsed time decide. A kind that lasts and is answered promptly all the same
 //     keeps only its usual number of places, and those that a probe has earned. It gets no further ones while the
 //     replicas compute for unknown work. So no header or path escapes the limit.
-//  3. What calm has shown to be mostly work gets no places for a backlog of its own.
+//  3. What calm has shown to be mostly work gets no places for a backlog of its own. Idle replicas have no backlog.
 //  4. In a lock, all known kinds together get places at the pace of one.
 //  5. At most kRequestKindsMax kinds are remembered, beside those with open requests.
 //
@@ -55,6 +55,8 @@ struct KindTick {
   double streams = 0;  // requests whose answer is a web socket, an event stream or a transfer of known length
   double prompt = 0;   // prompt answers. One of unknown length counts when it ends.
   double seconds = 0;  // the time that prompt answers have taken, or are taking
+  AnswerTimes open_ended{};  // the part of those two whose length is unknown; without a normal time
+  double unfinished = 0;     // such answers that have begun and not ended
   double late = 0;
   double late_seconds = 0;
   AnswerTimes
@@ -129,6 +131,7 @@ class RequestKinds {
   static constexpr double kQuickShare = 0.25;  // of the usual time, below which a kind goes ahead
   static constexpr double kScatteredShare = 1.0 / 3;
   static constexpr double kStuckAfter = 0.3, kPresumedAfter = 1.5, kStaysAfter = 5;
+  static constexpr double kComputedMost = 15;  // Pages that share a processor are answered within this time.
 
   enum class Role : std::uint8_t {
     kWork,
@@ -180,7 +183,9 @@ class RequestKinds {
     // Returns how many requests have been open for so long, at least.
     double Stayed(double now, double seconds) const;
     bool Stays(double now) const { return Stayed(now, kStaysAfter) >= 0.5; }
-    // Returns how many have been open for many normal times.
+    // Returns many normal times.
+    double StuckAfter() const;
+    // Returns how many have been open for that long.
     double Stuck(double now) const;
     // Returns whether nearly all its requests are known to be work. A backlog of those looks like long polls.
     bool IsMostlyWork() const;
@@ -215,11 +220,13 @@ class RequestKinds {
   // request_kinds_roles.cc
   void CountLateAnswers(double now, double prompt, double late, Kind& kind) const;
   void WatchStrain(double now, const KindsTick& tick);
+  void WatchProcessor(double seconds, const KindsTick& tick);
   // Returns whether known pages show that the requests inside wait for each other.
   bool IsStrained() const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
-  double PresumedAfter(const KindsTick& tick) const;
+  double PresumedAfter() const;
   bool MayBeBacklog(double now, const Kind& kind) const;
+  double NewCrowd(double now, const AnswerTimes& prompt, const Kind& kind) const;
   void PromoteRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
   void RefuteRole(double now, const AnswerTimes& prompt, Kind& kind) const;
   void Probe(double now, double seconds, const KindsTick& tick, const KindTick& measured,
@@ -245,10 +252,12 @@ class RequestKinds {
   double stretch_ = 1;  // of the last look with answers
   double inside_before_ = 0;
   double background_cores_ = 0;  // about the least use in the last seconds in which no request waited
+  double extra_cores_ = 0;       // the present use beyond that
   double sharing_ = 0;  // the most requests inside while the replicas computed, since they were last idle
   OpenLevels unnamed_;  // the requests inside that came while the service was plain
   bool was_plain_ = false;
   bool has_refused_ = false;
+  bool was_saturated_ = false;  // Since requests wait, some were refused while a worker was busy.
   bool quick_at_work_ = false;
   bool is_filled_by_port_ = false;
   bool computes_ = false;  // clearly more than in calm

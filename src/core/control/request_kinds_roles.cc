@@ -16,7 +16,7 @@ constexpr double kLateShare = 0.1;  // of a kind's answers, from which on it is 
 constexpr double kSettledAfter = 3;
 // Pages that a queue lets in together make each other wait for less than kStrainedSeconds.
 constexpr double kStalledLeast = 0.5, kStrainedSeconds = 1, kStrainLasts = 3;
-constexpr double kExplainedShare = 0.5;  // of a core
+constexpr double kExplainedShare = 0.5;  // of a core or a worker
 constexpr double kProbedShare = 0.2;     // of the limit, from which on a kind is worth a probe
 
 }  // namespace
@@ -30,9 +30,10 @@ double RequestKinds::Kind::Stayed(double now, double seconds) const {
   return levels.Standing(now, seconds) - flowing;
 }
 
+double RequestKinds::Kind::StuckAfter() const { return std::max(kStuckAfter, kStalledTimes * normal); }
+
 double RequestKinds::Kind::Stuck(double now) const {
-  const double wait = std::max(kStuckAfter, kStalledTimes * normal);
-  return learned > 0 ? std::clamp(Stayed(now, wait), 0.0, kPresumedMax) : 0;
+  return learned > 0 ? std::clamp(Stayed(now, StuckAfter()), 0.0, kPresumedMax) : 0;
 }
 
 void RequestKinds::CountLateAnswers(double now, double prompt, double late, Kind& kind) const {
@@ -75,9 +76,17 @@ void RequestKinds::WatchStrain(double now, const KindsTick& tick) {
   } else if (stalls || (pages.Stretch() > kLate && pages.took > kStrainedSeconds * pages.count)) {
     strained_at_ = now;
   }
+  was_saturated_ = IsContended() && (was_saturated_ || (has_refused_ && busy_ >= kExplainedShare));
+}
+
+void RequestKinds::WatchProcessor(double seconds, const KindsTick& tick) {
+  if (!IsContended())
+    background_cores_ += (tick.cores - background_cores_) * (1 - std::exp(-seconds / kStaysAfter));
+  background_cores_ = std::min(background_cores_, tick.cores);
+  extra_cores_ = tick.cores - background_cores_;
   // An app may have a single thread. A slow dependency makes pages late too, so only the processor shows hidden work.
   const double core = tick.cores_most > 0 ? std::min(1.0, tick.cores_most) : 1;
-  computes_ = tick.cores - background_cores_ >= kSharedCores * core;
+  computes_ = extra_cores_ >= kSharedCores * core;
   has_hidden_work_ =
       computes_ && busy_ < kExplainedShare * core / tick.boxes && whole_.unserved() > kStrainedSeconds;
 }
@@ -85,9 +94,9 @@ void RequestKinds::WatchStrain(double now, const KindsTick& tick) {
 bool RequestKinds::IsStrained() const { return looked_at_ - strained_at_ < kStrainLasts; }
 
 // Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
-double RequestKinds::PresumedAfter(const KindsTick& tick) const {
+double RequestKinds::PresumedAfter() const {
   if (IsStrained()) return kOpenMemory;
-  if (tick.cores - background_cores_ >= kComputingCores) return 3 * kStaysAfter;
+  if (extra_cores_ >= kComputingCores) return kComputedMost;
   return std::clamp(3 * usual(), kPresumedAfter, ToSeconds(kQueueDeadline) - kSeenWithin);
 }
 
@@ -97,10 +106,26 @@ bool RequestKinds::MayBeBacklog(double now, const Kind& kind) const {
          now - kind.first_at <= 2 * kStaysAfter;
 }
 
+// Returns the requests that stay while idle replicas do the kind's usual work in its usual time. Those wait for no worker.
+// An answer from a cache shows nothing, and neither does one at the end of an outage.
+double RequestKinds::NewCrowd(double now, const AnswerTimes& prompt, const Kind& kind) const {
+  const double normal = std::max(kind.normal, kind.former), usual_work = prompt.count * normal;
+  const bool is_usual = prompt.count > 0 && kGain * prompt.took >= usual_work &&
+                        prompt.took <= kTimely * (usual_work + kUnnoticed);
+  const bool is_idle =
+      busy_ < kExplainedShare && !computes_ && !was_saturated_ && now - kind.failed_at > kStaysAfter;
+  if (kind.role == Role::kLasts || !is_usual || !is_idle || kind.probe.may_delay() || MayBeBacklog(now, kind))
+    return 0;
+  const double crowd = kind.Stayed(now, std::max(kStuckAfter, kStalledTimes * normal));
+  return crowd >= kQuietInside + kLateShare * kind.latest.count ? crowd : 0;
+}
+
 void RequestKinds::PromoteRole(double now, const AnswerTimes& prompt, double presumed_after,
                                Kind& kind) const {
   const bool is_overtaken = !kind.probe.may_delay() && kind.Stays(now) && !MayBeBacklog(now, kind) &&
                             prompt.took < prompt.count * kPromptSeconds / 4;
+  const double crowd = NewCrowd(now, prompt, kind);
+  kind.late_count = std::max(kind.late_count, crowd);
   kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
   if (kind.role != Role::kWork) {
     if (kind.late_at == now && (kind.overtaken || kind.learned == 0)) kind.role = Role::kLasts;
@@ -114,7 +139,7 @@ void RequestKinds::PromoteRole(double now, const AnswerTimes& prompt, double pre
                                                         0.75 * kind.levels.Standing(now, presumed_after);
   const bool late_again = kind.Stays(now) && now - queued_at_ > kStaysAfter &&
                           now - kind.late_at > kStaysAfter && now - kind.late_at < 60;
-  if (hardly_answered || is_overtaken || late_again) kind.role = Role::kHolds;
+  if (hardly_answered || is_overtaken || late_again || crowd > 0) kind.role = Role::kHolds;
   kind.is_doubted = hardly_answered && (kind.is_lone || (kind.is_scattered && whole_.WasStormed())) &&
                     usual() >= kQuickSeconds && whole_.HasNewPages();
 }
@@ -145,7 +170,6 @@ void RequestKinds::Probe(double now, double seconds, const KindsTick& tick, cons
   const double limited = kind.inside - kind.places - (kind.probe.has_room() ? kind.probe.places() : 0);
   // An overload counts too few late answers for this.
   if (!IsContended() && kind.learned > kQuietInside) kind.is_work_in_calm = kind.IsMostlyWork();
-  const bool computes = tick.cores - background_cores_ >= kSharedCores;
   ProbeTick probed{
       .seconds = std::min(seconds, 1.0),
       .inside = kind.inside,
@@ -153,7 +177,7 @@ void RequestKinds::Probe(double now, double seconds, const KindsTick& tick, cons
       .normal = kind.role == Role::kWork ? kind.normal : 0,
       .is_held_back = now - queued_at_ < 1 && limited > kProbedShare * std::max(0.0, inside_before_),
       .is_calm = !IsContended(),
-      .may_begin = !kind.is_work_in_calm && !MayBeBacklog(now, kind) && !computes};
+      .may_begin = !kind.is_work_in_calm && !MayBeBacklog(now, kind) && extra_cores_ < kSharedCores};
   if (probed.is_held_back) probed.others = OtherWork(tick, kind);
   if (prompt.count > 0) {
     const double took = prompt.took / prompt.count, crowd = kind.levels.Standing(now, took + kStuckAfter);
@@ -174,7 +198,7 @@ AnswerTimes RequestKinds::OtherWork(const KindsTick& tick, const Kind& kind) con
 
 // Pages that pass the requests of a known kind do not wait for them, so those take no part of the limit.
 void RequestKinds::FindPassedRequests(double now, const AnswerTimes& prompt, Kind& kind) const {
-  const double wait = std::max(kStuckAfter, kStalledTimes * kind.normal);
+  const double wait = kind.StuckAfter();
   const double passed_after = whole_.unserved() + std::max(kPresumedAfter, wait);
   const bool is_passed = now - kind.prompt_at > passed_after && kind.levels.Standing(now, passed_after) > 0;
   // Its requests may keep pages out for a moment, so only late pages or quick answers of its own end that.
@@ -201,8 +225,8 @@ double RequestKinds::PlacesOfCrowd(double now, const KindTick& tick, double prom
       (kind.levels.Standing(now, kPresumedAfter) >= beyond && now - kind.prompt_at > kStaysAfter);
   const bool grows = kind.usual_open < 1 || kind.is_upload ? !is_answered : has_stayed;
   if (!grows) return std::min(tick.open, std::max(usual, kind.places - prompt));
-  const double passed = now - worked_at_ < kStaysAfter ? kind.levels.Standing(now, kStuckAfter) : 0;
-  return std::min(tick.open, usual + kPresumedMax + passed);
+  const double stayed = now - worked_at_ < kStaysAfter ? kind.levels.Standing(now, kStuckAfter) : 0;
+  return std::min(tick.open, usual + kPresumedMax + stayed);
 }
 
 void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick, double prompt,
@@ -225,7 +249,7 @@ void RequestKinds::GrantPlaces(double now, double seconds, const KindTick& tick,
   }
   // A kind that hangs would keep the others out. So its requests get places one by one, and few new ones follow them.
   const double pause = kStalledTimes * std::max(kind.normal, kQuickSeconds / 4);
-  const double wait = std::max(kStuckAfter, pause);
+  const double wait = kind.StuckAfter();
   const double silence = now - std::max({kind.prompt_at, kind.late_at, kind.failed_at});
   const double stuck = kind.Stuck(now);
   // A lock hangs all kinds, so while no page is served they share the pace of one.

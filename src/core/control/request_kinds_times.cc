@@ -83,7 +83,7 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
 }
 
 bool RequestKinds::IsNewWork(const KindsTick& tick, const Kind& kind) const {
-  return IsContended() && tick.cores - background_cores_ >= kSharedCores && kind.learned <= kGuessed &&
+  return IsContended() && extra_cores_ >= kSharedCores && kind.learned <= kGuessed &&
          kind.role == Role::kWork && kind.inside > tick.inside / 2;
 }
 

@@ -139,10 +139,16 @@ ReplicaLook AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now
     } else if (is_late) {
       kind.late += answers;
       kind.late_seconds += took;
+    } else if (row.open_ended) {
+      const AnswerTimes ended{.count = std::max(0.0, answers + static_cast<double>(was.open) - open),
+                              .took = took + open * std::min(seconds, kLongLook)};
+      kind.prompt += ended.count;
+      kind.seconds += ended.took;
+      kind.open_ended.Add(ended);
+      kind.unfinished += open;
     } else {
-      kind.prompt += row.open_ended ? std::max(0.0, answers + static_cast<double>(was.open) - open) : answers;
+      kind.prompt += answers;
       kind.seconds += took;
-      if (row.open_ended) kind.seconds += open * std::min(seconds, kLongLook);
     }
     if (answers == 0) continue;
     if (row.time_class >= kUnauthorizedClasses && !has_failed)

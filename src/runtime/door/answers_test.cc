@@ -26,6 +26,10 @@ TEST(Answers, RowsTellWhatIsOpenAndHowQuicklyItWasAnswered) {
   EXPECT_EQ(kinds.kinds["77"].prompt, 3)
       << "its row expired and was made again, and two bodies have not ended";
   EXPECT_DOUBLE_EQ(kinds.kinds["77"].seconds, 6.2);
+  EXPECT_EQ(kinds.kinds["77"].open_ended.count, 3);
+  EXPECT_DOUBLE_EQ(kinds.kinds["77"].open_ended.took, 6.2);
+  EXPECT_EQ(kinds.kinds["77"].unfinished, 2);
+  EXPECT_EQ(kinds.kinds["88u"].open_ended.count, 0);
   EXPECT_EQ(kinds.kinds["77"].late, 1);
 }
 

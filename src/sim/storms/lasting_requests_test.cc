@@ -1,35 +1,17 @@
-// Long polls, streams and new pages on the model of a site's doors.
+// Long polls, streams and uploads on the model of a site's doors.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <functional>
 #include <set>
 
-#include "sim/storms/modelled_site_test.h"
+#include "sim/storms/request_kinds_test.h"
 
 namespace hs::sim {
 namespace {
 
-using SitePath = ModelledSite::Path;
-
 const SitePath kSocket{.kind = "3", .seconds = 0.002, .needs_worker = false, .stream = true};
-const SitePath kPoll{.kind = "4", .seconds = 25, .needs_worker = false, .repeats = true};
-const SitePath kChat{.kind = "5", .seconds = 10, .needs_worker = false, .random = true, .repeats = true};
 const SitePath kChunks{.kind = "6", .seconds = 1000, .needs_worker = false, .headers_first = true};
-const SitePath kUpload{.kind = "7u", .seconds = 60, .needs_worker = false};
-
-void CalmDown(ModelledSite& site) {
-  site.visitors = 2;
-  site.Run(20);
-}
-
-void ExpectStormIsShed(ModelledSite& site, double inside_max = 35) {
-  site.visitors = 5 * site.Capacity();
-  site.Run(5);
-  const ModelledSite::Seen seen = site.Run(20);
-  EXPECT_GT(seen.whole, 0.9 * 20 * site.Capacity());
-  EXPECT_LT(seen.inside_max, inside_max);
-}
 
 TEST(RequestKinds, HundredsThatLastAreLetInAtOnceAndAStormIsShedBesideThem) {
   for (const SitePath& path : {kSocket, kPoll, kChunks, kUpload}) {
@@ -100,101 +82,6 @@ TEST(RequestKinds, WebSocketsThatTakeTheWorkersSecondsToReconnectAreNotRefused) 
     refused += site.Run(0.1).Refused();
   }
   EXPECT_EQ(refused + site.Run(5).Refused(), 0);
-}
-
-TEST(RequestKinds, QuickFailuresDoNotBecomeTheNorm) {
-  ModelledSite site;
-  CalmDown(site);
-  site.page = {.kind = site.page.kind, .seconds = 0.001, .fails = true};
-  site.Run(120);
-  EXPECT_NEAR(site.kinds().usual(), 0.2, 0.03);
-}
-
-TEST(RequestKinds, ABurstOfARareSlowKindIsLetIn) {
-  ModelledSite site;
-  const SitePath report{.kind = "8", .seconds = 3.5, .needs_worker = false};
-  site.Come(report, 2);
-  CalmDown(site);
-  site.Run(600);
-  site.Come(report, 30);
-  EXPECT_EQ(site.Run(10).Refused(), 0);
-}
-
-TEST(RequestKinds, AQuickerVersionIsProtectedAtOnce) {
-  ModelledSite site;
-  site.visitors = 10;
-  site.Run(60);
-  site.page.seconds = 0.02;
-  site.visitors = 50;
-  site.Run(4);
-  site.patience = 1;
-  site.visitors = 1000;
-  EXPECT_GT(site.Run(8).whole, 0.9 * 8 * site.Capacity());
-}
-
-TEST(RequestKinds, PagesThatAPortHasTimedAreWorkBehindAnyBacklog) {
-  ModelledSite site;
-  site.timed_page = 0.2;
-  site.visitors = 100;
-  site.Stall(3);  // The connections that came before the overflow are answered first.
-  EXPECT_LT(site.Run(4).inside_max, 20);
-  ExpectStormIsShed(site);
-}
-
-TEST(RequestKinds, PagesThatShareAProcessorAreWorkAlsoUnderANewPath) {
-  for (const double seconds : {0.05, 0.15, 0.3}) {
-    for (const bool by_port : {false, true}) {
-      for (const bool is_new : {false, true}) {
-        for (const double factor : {5, 20}) {
-          SCOPED_TRACE(fmt::format("{} s, port {}, new {}, {} times", seconds, by_port, is_new, factor));
-          ModelledSite site;
-          site.computes = true;
-          site.workers = 1;
-          site.page.seconds = seconds;
-          site.assets = 5;
-          site.asset.kind += kAssetMark;
-          if (by_port) {
-            (is_new ? site.timed_usual : site.timed_page) = seconds;
-            site.Bypass(20);
-          } else {
-            site.visitors = 0.1 * site.Capacity();
-            site.Run(60);
-            if (is_new) site.page.kind = "9";
-          }
-          site.visitors = factor * site.Capacity();
-          site.Run(5);
-          EXPECT_GT(site.Run(35).whole, (by_port ? 0.7 : 0.9) * 35 * site.Capacity());
-        }
-      }
-    }
-  }
-}
-
-// As Apache, which answers on an open connection while new ones wait for a process.
-TEST(RequestKinds, PagesWithoutACalmAreNoLongPollsIfTheirBacklogIsServedOutOfOrder) {
-  for (const bool by_port : {false, true}) {
-    for (const bool computes : {false, true}) {
-      int lasting = 0;
-      for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-        ModelledSite site(seed);
-        site.is_unfair = true;
-        site.computes = computes;
-        site.spread = 0.3;
-        if (by_port) {
-          site.timed_page = site.timed_usual = site.page.seconds;
-        } else {
-          CalmDown(site);
-          site.page.kind = "9";
-        }
-        site.visitors = 5 * site.Capacity();
-        site.Run(5 + static_cast<double>(seed % 10));
-        site.Stall(8);
-        site.Run(25);
-        lasting += site.kinds().Lasts(site.page.kind);
-      }
-      EXPECT_EQ(lasting, 0) << "port " << by_port << ", computes " << computes;
-    }
-  }
 }
 
 TEST(RequestKinds, NewLongPollsAreFoundOnceThePagesBeforeThemHaveLeftTheProcessor) {
@@ -326,6 +213,58 @@ TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
   }
 }
 
+// An app with room has a calm of 12 s, and then a minute. Returns in how many of 20 runs it refuses requests after `from`
+// seconds of that minute. `step` is called ten times a second, with those seconds.
+int RefusedRuns(double page_seconds, double from,
+                const std::function<void(ModelledSite&, Prng&, double)>& step) {
+  int runs = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    Prng random(seed);
+    site.workers = 1000;
+    site.page.seconds = page_seconds;
+    site.visitors = 8;
+    double refused = 0;
+    for (int i = -120; i < 600; ++i) {
+      step(site, random, i / 10.0);
+      const double now_refused = site.Run(0.1).Refused();
+      if (i / 10.0 >= from) refused += now_refused;
+    }
+    runs += refused > 0;
+  }
+  return runs;
+}
+
+TEST(RequestKinds, ACrowdOfPollsMayJoinTheKindOfAPage) {
+  // Slower pages pass the crowd more seldom, so it is found after the queue's deadline.
+  for (const auto& [page_seconds, found_after] : {std::pair{0.02, 0.0}, {0.2, 20.0}}) {
+    for (const bool headers_first : {false, true}) {
+      const auto connect = [&](ModelledSite& site, Prng& random, double at) {
+        if (at < 0 || at >= 2) return;
+        SitePath poll = kPoll;
+        poll.kind = site.page.kind;
+        poll.headers_first = headers_first;
+        poll.insists = true;
+        for (int i = 0; i < 10; ++i) {
+          poll.seconds = 3 + 22 * random.Unit();
+          site.Come(poll, 1);
+        }
+      };
+      EXPECT_LE(RefusedRuns(page_seconds, found_after, connect), 2)
+          << page_seconds << " s, headers first " << headers_first;
+    }
+  }
+}
+
+TEST(RequestKinds, QuickAnswersAreNotChargedWithTheTimeOfTheStreamsOfTheirKind) {
+  const auto ask = [](ModelledSite& site, Prng& random, double at) {
+    if (random.Chance(0.3)) site.Come({"5", 0.02}, 1);
+    if (random.Chance(at < 0 ? 0.1 : 1))
+      site.Come({.kind = "5", .seconds = 3 + 12 * random.Unit(), .headers_first = true}, 1);
+  };
+  EXPECT_LE(RefusedRuns(0.02, 0, ask), 2);
+}
+
 // Clients connect at the rate of `each_second`, and try again a second after a refusal. Returns whether requests are still
 // refused a minute later, although the app has room.
 bool LocksOut(ModelledSite& site, int clients, int each_second, const std::function<void()>& connect) {
@@ -443,185 +382,6 @@ TEST(RequestKinds, ThePlacesOfFormerLongPollsLetNoStormIn) {
     }
     EXPECT_GT(whole / 10, 0.9) << note << calm << " s of calm, " << storm << " times the capacity";
   }
-}
-
-TEST(RequestKinds, ANewSlowPageIsServedByAnAppWithRoom) {
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    ModelledSite site(seed);
-    site.workers = 1000;
-    site.page.seconds = 0.05;
-    site.visitors = 5;
-    site.background_cores = seed % 2 == 0 ? 0.3 : 0;
-    site.spare_cores = 1;
-    site.Run(30);
-    site.page = {.kind = "3", .seconds = seed % 4 == 0 ? 1.0 : 2.0, .random = seed % 4 != 0};
-    site.spread = 0.4;
-    site.visitors = 40;
-    site.Run(30);
-    EXPECT_EQ(site.Run(60).Refused(), 0) << "seed " << seed;
-  }
-}
-
-// Other pages pass, as they do beside long polls.
-TEST(RequestKinds, APageThatAloneWaitsForALockedDatabaseIsNoLongPoll) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    ModelledSite site(seed);
-    site.other_page = {.kind = "7", .seconds = 0.02, .needs_worker = false};
-    site.other_share = 0.5;
-    site.visitors = 0.4 * site.Capacity();
-    site.Run(40);
-    if (seed % 2 == 0) site.page.kind = "3";
-    site.visitors = 10 * site.Capacity();
-    site.Run(static_cast<double>(1 + seed % 7));
-    site.Stall(12);
-    site.Run(25);
-    EXPECT_LT(site.Run(30).inside_max, site.patience * site.Capacity()) << "seed " << seed;
-  }
-}
-
-// As Node.js, the app has one thread on a box with more processors.
-TEST(RequestKinds, AStormForANewPageThatIsDearerThanTheUsualOnesIsServed) {
-  for (const double calm_visitors : {2, 10}) {
-    for (const double seconds : {0.3, 0.5}) {
-      for (std::uint64_t seed = 1; seed <= 10 * ModelSeeds(); ++seed) {
-        ModelledSite site(seed);
-        site.workers = 2;
-        site.page.seconds = 0.1;
-        site.asset = {.kind = "2f", .seconds = 0.0005};
-        site.assets = 5;
-        site.has_one_connection = true;
-        site.spare_cores = 0.8;
-        site.visitors = calm_visitors;
-        site.Run(30);
-        site.visitors = 0;
-        site.Run(1);
-        site.workers = 1;
-        site.computes = true;
-        site.page = {.kind = "3", .seconds = seconds};
-        site.visitors = 50;
-        site.Run(6);
-        EXPECT_GT(site.Run(30).whole, 0.8 * 30 * site.Capacity())
-            << calm_visitors << " visitors in calm, " << seconds << " s, seed " << seed;
-      }
-    }
-  }
-}
-
-TEST(RequestKinds, AnAppThatSendsItsHeadersBeforeItWorksIsStillProtected) {
-  ModelledSite site;
-  site.page.headers_first = true;
-  CalmDown(site);
-  ExpectStormIsShed(site);
-}
-
-TEST(RequestKinds, AKindThatHangsIsOverdueAndKeepsNoOtherOut) {
-  ModelledSite site;
-  SitePath report{.kind = "8", .seconds = 0.1, .needs_worker = false};
-  site.Come(report, 2);
-  CalmDown(site);
-  report.seconds = 1000;
-  double pages_refused = 0;
-  for (int i = 0; i < 300; ++i) {
-    site.Come(report, 1);
-    const double refused = site.Run(0.2).refused[site.page.kind];
-    if (i >= 50) pages_refused += refused;
-  }
-  EXPECT_EQ(pages_refused, 0);
-  EXPECT_GT(site.share().overdue, 8);
-  EXPECT_LT(site.share().overdue, 150) << "half of them were refused";
-  EXPECT_EQ(site.share().lasting, 0);
-}
-
-// Its late answers end each silence.
-TEST(RequestKinds, AnEndpointThatWaitsForAThirdPartyKeepsNoHealthyPageOut) {
-  for (const double hangs_for : {10, 30}) {
-    for (const double pause : {0.2, 0.5}) {
-      double refused = 0, visits = 0;
-      for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-        ModelledSite site(seed);
-        site.visitors = 4;
-        for (const auto& [until, takes] : {std::pair{30.0, 0.1}, {120.0, hangs_for}}) {
-          while (site.now < until) {
-            site.Come({.kind = "8", .seconds = takes, .needs_worker = false}, 1);
-            ModelledSite::Seen seen = site.Run(pause);
-            refused += seen.refused[site.page.kind];
-            visits += seen.visits;
-          }
-        }
-      }
-      EXPECT_LT(refused, 0.01 * visits) << "each " << pause << " s for " << hangs_for << " s";
-    }
-  }
-}
-
-// An app with room has a calm of 35 s and then an upset of 40 s. `step` is called ten times a second, with the seconds
-// since the upset began. Returns the mean refusals of a run.
-double RefusedBeside(double visitors,
-                     const std::function<void(ModelledSite&, int step, double upset)>& step) {
-  double refused = 0;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    ModelledSite site(seed);
-    site.workers = 1000;
-    site.page.seconds = 0.1;
-    site.visitors = visitors;
-    for (int i = 0; i < 750; ++i) {
-      step(site, i, (i - 350) / 10.0);
-      refused += site.Run(0.1).Refused() / 10;
-    }
-  }
-  fmt::print("{:.1f} refused\n", refused);
-  return refused;
-}
-
-TEST(RequestKinds, AReportThatHasBecomeSlowIsServed) {
-  for (const std::uint64_t every : {3U, 5U}) {
-    Prng random(every);
-    const double refused = RefusedBeside(8, [&](ModelledSite& site, int, double upset) {
-      if (random.Below(every) == 0) site.Come({"8", upset < 0 ? 0.1 : 3 + 7 * random.Unit()}, 1);
-    });
-    EXPECT_LT(refused, 10);
-  }
-}
-
-TEST(RequestKinds, UploadsMayBeginWhilePagesBecomeSlow) {
-  const double refused = RefusedBeside(2, [](ModelledSite& site, int step, double upset) {
-    if (upset >= 0) site.page.seconds = 2;
-    if (upset >= 0 && step % 2 == 0) site.Come({kUpload.kind, 10}, 1);
-  });
-  EXPECT_EQ(refused, 0);
-}
-
-TEST(RequestKinds, ACrowdOfPollsMayGrowWhileAnEndpointHangs) {
-  for (const double visitors : {8.0, 0.3}) {
-    const double refused = RefusedBeside(visitors, [](ModelledSite& site, int step, double upset) {
-      if (step % 10 == 0) site.Come({"8", upset < 0 ? 0.1 : 30}, 1);
-      if (step == 0 || step == 400) site.Come(kPoll, step == 0 ? 30 : 170);
-    });
-    EXPECT_LT(refused, 40) << "only the requests that would hang";
-  }
-}
-
-TEST(RequestKinds, ACrowdOfPollsWithEarlyAnswersMayGrowTenfold) {
-  const double refused = RefusedBeside(8, [](ModelledSite& site, int step, double upset) {
-    SitePath chat = kChat;
-    chat.seconds = 20;
-    if (step < 30) site.Come(chat, 1);
-    if (upset >= 0 && upset < 1.8) site.Come(chat, 15);
-  });
-  EXPECT_LT(refused, 30);
-}
-
-TEST(RequestKinds, AScannersPathsDisplaceNoKindThatIsInUse) {
-  ModelledSite site;
-  CalmDown(site);
-  site.visitors = 0;
-  for (int i = 0; i < 2000; ++i) {
-    site.Come({.kind = std::to_string(100 + i), .seconds = 0.001, .needs_worker = false}, 4);
-    site.Run(0.01);
-  }
-  const std::string text = site.kinds().Exchange(Time{1h}, "").value();
-  EXPECT_LE(std::ranges::count(text, '\n'), kRequestKindsMax + 20);
-  EXPECT_TRUE(text.contains("\n1 2")) << text;
 }
 
 }  // namespace

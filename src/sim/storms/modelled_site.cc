@@ -256,6 +256,7 @@ void ModelledSite::Answer(const Request& request) {
   if (path.fails) return tick.failed.Add({.count = 1, .took = took});
   ++(took < kPromptSeconds ? tick.prompt : tick.late);
   (took < kPromptSeconds ? tick.seconds : tick.late_seconds) += took;
+  if (path.headers_first) ++tick.open_ended.count;
   ++seen_.answered[path.kind];
   if (path.repeats) return Come(path, 1);
   Visit& visit = visits_[request.visit];
@@ -279,7 +280,9 @@ void ModelledSite::Look(Box& box) {
   for (auto& [kind, tick] : box.tick.kinds) {
     if (tick.open + tick.streams > 0) box.asked_at[kind] = now;
     streams += tick.streams;
-    if (const auto open = box.bodies.find(kind); open != box.bodies.end()) tick.seconds += 0.1 * open->second;
+    if (const auto open = box.bodies.find(kind); open != box.bodies.end()) tick.unfinished = open->second;
+    tick.open_ended.took = 0.1 * tick.unfinished;
+    tick.seconds += tick.open_ended.took;
   }
   box.tick.cores = cores_ + background_cores;
   box.tick.cores_most = spare_cores + (computes && !computes_elsewhere ? workers * quota : quota);

@@ -6,6 +6,7 @@ All requests of /compute share one processor, as those of PHP do. So does any re
 /query takes 0.03 s during that time of /cache, and otherwise 0.8 s. It needs no worker.
 /api takes 0.1 s during that time, and otherwise 10 s. /other always takes 0.1 s.
 /chat is a long poll that a message ends after 3 s on average.
+/feed takes 0.02 s, and 3 to 25 s for a request with the header X-Poll.
 """
 
 import asyncio
@@ -50,6 +51,8 @@ async def serve(reader, writer):
             await asyncio.sleep(2)
         if word == "chat":
             await asyncio.sleep(random.expovariate(1 / 3))
+        if word == "feed":
+            await asyncio.sleep(random.uniform(3, 25) if b"\nx-poll:" in head.lower() else 0.02)
         if word == "query":
             await asyncio.sleep(0.03 if time.monotonic() < upset["cache"] else 0.8)
         if word == "other":
