@@ -64,7 +64,7 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
   if (found == loads.end()) return std::nullopt;
   const ServiceLoad& load = found->second;
   // A request is counted when it arrives, and may fail in a later second.
-  const double asked_s = std::max({load.arrivals_s, load.refused_s, load.errors_s});
+  const double asked_s = std::max({load.arrivals_s, load.refused_s + load.completions_s, load.errors_s});
   const auto many = [&](double lost) { return lost >= std::max(kLostLeast, kLostShare * asked_s); };
   if (many(load.refused_s) && FutileScaling(view, service)) {
     return Finding{.cause = fmt::format("{} refuses {:.1f} of {:.1f} requests/s", service.spec.name,

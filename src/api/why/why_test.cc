@@ -152,6 +152,8 @@ TEST(Why, AServiceThatLosesRequestsIsNotAsAsked) {
   EXPECT_EQ(CauseOf(view, "web").find("30.0 of 120.0 requests/s to web fail"), 0U) << CauseOf(view, "web");
   load.arrivals_s = 0;
   EXPECT_EQ(CauseOf(view, "web").find("30.0 of 30.0 requests/s"), 0U) << "they arrived a second earlier";
+  load = {.service = "web", .arrivals_s = 280, .completions_s = 60, .refused_s = 300};
+  EXPECT_EQ(CauseOf(view, "web").find("web refuses 300.0 of 360.0 requests/s"), 0U) << "some are served";
 }
 
 TEST(Why, AHangIsNotCalledTrafficAndClientsThatLeaveAQueueAreNamed) {
