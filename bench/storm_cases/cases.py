@@ -7,7 +7,7 @@ from typing import Callable
 
 from storm_cases.crowd import Crowd
 from storm_cases.run import Run
-from storm_cases.sites import BLOG, GUNICORN, NODE, PAGES, SCALED, SPLIT, STATIC, WIDE, WORDPRESS, Site
+from storm_cases.sites import BLOG, GUNICORN, NODE, PAGES, SCALED, SPLIT, STATIC, STREAMED, WIDE, WORDPRESS, Site
 from storm_cases.stage import PROXY, PUBLISHED_PORT, QUIET_HOST, closed_loop_rate, route
 
 LOCK_S = 15
@@ -178,9 +178,11 @@ CASES = {
     "split": Case(SPLIT, storm),
     "wordpress": Case(WORDPRESS, storm),
     "node": Case(NODE, storm),
+    "streamed": Case(STREAMED, storm),
     "ports": behind_ports(GUNICORN),
     "ports-wordpress": behind_ports(WORDPRESS),
     "ports-node": behind_ports(NODE),
+    "ports-streamed": behind_ports(STREAMED),
     "viral": Case(WORDPRESS, viral),
     "ports-viral": behind_ports(WORDPRESS, viral),
     "door-cpu": Case(STATIC, door_cpu),

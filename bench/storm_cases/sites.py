@@ -83,6 +83,8 @@ STATIC = Site({"web": _nginx("nginx.conf")}, "xxx", assets=(), page="/static/sit
 
 NODE = Site({"web": _app("node:18", "exec node /app/chat.js")}, "Chat room")
 
+STREAMED = dataclasses.replace(NODE, page="/streamed", capacity=4 / 0.2)
+
 WORDPRESS = Site(
     {"web": {"image": f"{REGISTRY}/wordpress:6", "cpus": 0.3,
              "environment": {"WORDPRESS_DB_HOST": "db", "WORDPRESS_DB_NAME": "site", "WORDPRESS_DB_USER": "site",

@@ -182,6 +182,8 @@ StormSite DrawStormSite(std::uint64_t seed) {
   // The model has no port that sees a past of these kinds.
   site.by_port = site.by_port && site.listeners.count == 0 && site.upset != Upset::kHangingEndpoint &&
                  site.upset != Upset::kStormAfterRestart && site.upset != Upset::kCreepingStorm;
+  // A port takes the headers for the answer, and never overflows.
+  site.by_port = site.by_port && !site.sends_headers_first;
   return site;
 }
 
