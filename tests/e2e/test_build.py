@@ -10,6 +10,7 @@ import unittest
 from unittest import mock
 
 import needs
+from cluster import binary_path
 from runner.tables import ROOT
 
 sys.path.append(str(ROOT / "tools"))
@@ -49,6 +50,14 @@ class Build(unittest.TestCase):
         self.assertEqual(compiled_alone({"a"}, {"b"}), {"a", "b"})
         self.assertEqual(compiled_alone(many, {"b"}), {"b"})
         self.assertEqual(compiled_alone({"a"}, many | {"b"}), {"a"})
+
+    def test_a_change_of_a_precompiled_header_outdates_the_objects(self):
+        folder = pathlib.Path(binary_path()).parents[1]
+        batch = "CMakeFiles/hs_decisions.dir/units/model.cc.o"
+        if not (folder / batch).exists():
+            self.skipTest("needs a build with batches")
+        inputs = subprocess.run(["ninja", "-C", folder, "-t", "query", batch], capture_output=True, text=True, check=True).stdout
+        self.assertRegex(inputs, r"(?m)^ +\| \S*decisions\.(h\.gch|pch)$")
 
     def test_an_unknown_part_of_the_long_check_is_refused_with_the_list(self):
         done = subprocess.run([ROOT / "tools/check", "--long", "assan"], capture_output=True, text=True, check=False)
