@@ -7,7 +7,7 @@ from typing import Callable
 
 from storm_cases.crowd import Crowd
 from storm_cases.run import Run
-from storm_cases.sites import BLOG, GUNICORN, NODE, PAGES, SCALED, SPLIT, STATIC, STREAMED, WIDE, WORDPRESS, Site
+from storm_cases.sites import BLOG, GUNICORN, NODE, PAGES, REPORTS, SCALED, SPLIT, STATIC, STREAMED, WIDE, WORDPRESS, Site
 from storm_cases.stage import PROXY, PUBLISHED_PORT, QUIET_HOST, closed_loop_rate, route
 
 LOCK_S = 15
@@ -176,6 +176,8 @@ CASES = {
     "pages": Case(PAGES, storm),
     "ports-pages": behind_ports(PAGES),
     "split": Case(SPLIT, storm),
+    "database": Case(REPORTS, storm),
+    "ports-database": behind_ports(REPORTS),
     "wordpress": Case(WORDPRESS, storm),
     "node": Case(NODE, storm),
     "streamed": Case(STREAMED, storm),

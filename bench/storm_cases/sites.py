@@ -79,6 +79,9 @@ SPLIT = (GUNICORN.with_keys("web", {**_nginx("split.conf"), "depends_on": ["app"
 SCALED = dataclasses.replace(GUNICORN, capacity=None).with_keys(
     "web", {**_nginx_and_gunicorn("--threads 32"), "environment": {"EXCLUSIVE_S": "0.05"}, "x-scale": {"min": 1, "max": 20}})
 
+REPORTS = dataclasses.replace(PAGES, capacity=None).with_keys("db", {"cpus": 0.5}).with_keys(
+    "web", {**_nginx_and_gunicorn("--threads 64"), "environment": {"PAGE_S": "0", "SUMMED_ROWS": "150000"}})
+
 STATIC = Site({"web": _nginx("nginx.conf")}, "xxx", assets=(), page="/static/site.css")
 
 NODE = Site({"web": _app("node:18", "exec node /app/chat.js")}, "Chat room")
