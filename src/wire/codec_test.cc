@@ -45,7 +45,8 @@ bool SameLink(const LinkMessage& a, const LinkMessage& b) {
 
 TEST(Codec, MeasuredUseSurvivesAndAnImpossibleAmountIsRefused) {
   for (const std::uint64_t bytes : {kMemoryBytesMax, kMemoryBytesMax + 1}) {
-    const NodeReport report{.use = {9, 8, 7, 0, std::nullopt, true, false, {{ReplicaId{1}, {2, bytes}, 4}}}};
+    const NodeReport report{
+        .use = {9, 8, 7, 0, std::nullopt, true, false, {{ReplicaId{1}, {2, bytes}, 4, true}}}};
     const LinkMessage sent = RecordPush{
         {{{RecordKind::kNodeReport, NodeId{{1}}, 0}, {1, 1}, std::make_shared<const RecordBody>(report)}}};
     const Result<LinkMessage> read = DecodeLinkMessage(EncodeLinkMessage(sent));

@@ -17,6 +17,7 @@ void Pack(const BoxUse& in, pb::BoxUse& out) {
     packed.set_cpu_millicores(replica.now.cpu_millicores);
     packed.set_memory_bytes(replica.now.memory_bytes);
     packed.set_usual_bytes(replica.usual_bytes);
+    packed.set_is_computing(replica.is_computing);
   }
 }
 
@@ -36,7 +37,8 @@ void Unpack(const pb::BoxUse& in, BoxUse& out, Check& check) {
   for (const pb::ReplicaUse& replica : in.replicas()) {
     out.replicas.push_back({ReplicaId{replica.replica()},
                             {replica.cpu_millicores(), memory(replica.memory_bytes())},
-                            memory(replica.usual_bytes())});
+                            memory(replica.usual_bytes()),
+                            replica.is_computing()});
   }
   NeedAscending(out.replicas, "use", check, [](const ReplicaUse& replica) { return replica.id; });
 }

@@ -22,14 +22,28 @@ services:
     stop_grace_period: 1s
     {entrance}
 """
+WITH_DATABASE = """
+name: shop
+services:
+  web:
+    x-process: {{command: [python3, -S, {program}]}}
+    environment: {{DATABASE: {socket}}}
+    x-http: {{path: /}}
+    depends_on: [db]
+    deploy: {{placement: {{constraints: [node.hostname == {first.name}]}}}}
+  db:
+    x-process: {{command: [python3, -S, {program}]}}
+    environment: {{DATABASE: {socket}, IS_DATABASE: "1"}}
+    deploy: {{placement: {{constraints: [node.hostname == {second.name}]}}}}
+"""
+PROGRAM = os.path.join(HERE, "apps", "holder", "holder.py")
 
 
 class Storm(ClusterCase):
     SIZE, FIRST = 2, "127.76.50.1"
 
     def deploy(self, entrance, version=1):
-        program = os.path.join(HERE, "apps", "holder", "holder.py")
-        self.cluster.deploy(self.write_compose(STACK.format(program=program, entrance=entrance, version=version)))
+        self.cluster.deploy(self.write_compose(STACK.format(program=PROGRAM, entrance=entrance, version=version)))
         self.wait_healthy("web", 1)
 
     def visitors(self, doors, *words):
@@ -129,6 +143,18 @@ class Storm(ClusterCase):
             self.assertEqual(get(doors[0], "/compute")[0], 200)
         seconds = self.seconds_of(self.visitors(doors, "--page", "/compute/viral", "--patience", "5", "50:12"))
         self.assertGreater(sum(second["served"] for second in seconds[6:12]), 0.5 * 6 / 0.3, seconds)
+
+    def test_new_pages_that_share_the_processor_of_a_database_on_another_box_are_no_long_polls(self):
+        first, second = self.cluster.nodes
+        socket = os.path.join(self.cluster.directory, "db.sock")
+        self.cluster.deploy(self.write_compose(WITH_DATABASE.format(program=PROGRAM, socket=socket, first=first, second=second)))
+        self.wait_healthy("web", 1)
+        self.wait_door(first)
+        self.cluster.wait(lambda: os.path.exists(socket), PATIENCE, "the database listens")
+        for _ in range(4):
+            self.assertEqual(get(first.door, "/report")[0], 200)
+        seconds = self.seconds_of(self.visitors([first.door], "--page", "/report/viral", "--patience", "5", "50:14"))
+        self.assertGreater(sum(second["served"] for second in seconds[7:14]), 0.5 * 7 / 0.3, seconds)
 
     def test_an_endpoint_that_hangs_keeps_no_healthy_page_out(self):
         doors = self.routed_doors()

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace hs {
 namespace {
@@ -42,14 +43,47 @@ std::vector<const DesiredService*> ServicesBehind(const DesiredService& service,
 }
 
 bool UsesMuchCpu(const ServiceSpec& spec, const ServiceLoad& load) {
-  const double limit = spec.limits.cpu_millicores == 0 ? 1 : spec.limits.cpu_millicores / 1000.0;
-  return load.replicas > 0 && load.cpu >= kBottleneckCores * std::min(1.0, limit) * load.replicas;
+  return load.replicas > 0 && ShareOfThread(load.cpu, spec.limits) >= kBottleneckCores * load.replicas;
+}
+
+std::set<std::string> ComputingServices(const NodeReports& reports, const MemberTable& members) {
+  std::set<std::string> found;
+  for (const auto& [node, observed] : reports) {
+    const Member* member = members.Find(node);
+    if (member == nullptr || !IsPresent(member->state)) continue;
+    for (const ReplicaStatus& status : observed.report->replicas) {
+      const ReplicaUse* use = observed.report->use.Find(status.id);
+      if (use != nullptr && use->is_computing && status.state == ReplicaState::kRunning)
+        found.insert(status.service);
+    }
+  }
+  return found;
 }
 
 }  // namespace
 
 bool IsShortOfCpu(const NodeLoad& box, double replicas, double cores_each) {
   return box.cores > 0 && box.cpu >= kBoxFull * box.cores && replicas * cores_each >= kPartOfBox * box.cpu;
+}
+
+std::set<std::string> CallersOfComputingServices(const std::vector<DesiredService>& services,
+                                                 std::span<const CallLoad> calls, const NodeReports& reports,
+                                                 const MemberTable& members) {
+  std::set<std::string> callers;
+  for (std::set<std::string> called = ComputingServices(reports, members); !called.empty();) {
+    std::set<std::string> next;
+    const auto follow = [&](const std::string& from, const std::string& to) {
+      if (!from.empty() && from != to && called.contains(to) && callers.insert(from).second)
+        next.insert(from);
+    };
+    for (const CallLoad& call : calls) follow(call.from, call.to);
+    for (const DesiredService& service : services) {
+      for (const Dependency& dependency : service.spec.depends_on)
+        follow(service.spec.name, dependency.service);
+    }
+    called = std::move(next);
+  }
+  return callers;
 }
 
 Bottleneck FindBottleneck(const DesiredService& service, const BottleneckFacts& facts) {

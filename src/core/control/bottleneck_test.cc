@@ -54,5 +54,29 @@ TEST(Bottleneck, IdleReplicasOnAFullBoxAreNotShortOfCpu) {
   EXPECT_FALSE(IsShortOfCpu({.cpu = 3.2F, .cores = 8}, 8, 0.4));
 }
 
+TEST(Bottleneck, TheCallersOfAComputingReplicaAreFoundOnAnyPresentBox) {
+  std::vector<DesiredService> services(1);
+  services[0].spec.name = "web";
+  services[0].spec.depends_on = {{"api"}};
+  const std::vector<CallLoad> calls = {{.from = "api", .to = "db"},
+                                       {.from = "db", .to = "db"},
+                                       {.from = "", .to = "db"},
+                                       {.from = "blog", .to = "cache"}};
+  NodeReport report;
+  report.replicas = {{.id = ReplicaId{1}, .service = "db", .state = ReplicaState::kRunning},
+                     {.id = ReplicaId{2}, .service = "cache", .state = ReplicaState::kRunning}};
+  report.use.replicas = {{.id = ReplicaId{1}, .is_computing = true}, {.id = ReplicaId{2}}};
+  const NodeId box{{7}};
+  NodeReports reports;
+  reports.try_emplace(box, {&report});
+  MemberTable members;
+  const auto callers = [&] { return CallersOfComputingServices(services, calls, reports, members); };
+  EXPECT_THAT(callers(), testing::IsEmpty());
+  members[box].id = box;
+  EXPECT_THAT(callers(), testing::ElementsAre("api", "web"));
+  members[box].state = MemberState::kDead;
+  EXPECT_THAT(callers(), testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace hs

@@ -50,7 +50,7 @@ struct LimitTick {
   double usual = 0;   // seconds that the service's work normally takes; 0: unknown
   std::uint32_t replicas = 1;
   bool computes = false;           // The replicas use the processor, so their requests do not hang.
-  bool shares_processor = false;   // as KindsTick::SharesProcessor
+  bool shares_processor = false;   // as RequestKinds::SharesProcessor
   bool is_bypassed = false;        // A published port has let requests in before these.
   bool is_filled_by_port = false;  // as KindsTick::IsFilledByPort
   bool is_new_work = false;        // as in KindsShare

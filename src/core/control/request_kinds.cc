@@ -205,7 +205,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
     if ((kind.role == Role::kWork || kind.is_doubted) && !IsQuick(kind) && !name.ends_with(kAssetMark) &&
         answers.took >= kQuickShare * usual() * answers.count)
       whole_.TakePages(answers, kind.normal, kind.learned <= 1);
-    if (tick.SharesProcessor()) kind.unhindered = 0;
+    if (SharesProcessor()) kind.unhindered = 0;
     if (answers.count > 0 && !kind.probe.is_probing() && kind.passed == 0)
       LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
     share.is_new_work = share.is_new_work || IsNewWork(tick, kind);

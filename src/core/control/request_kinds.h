@@ -72,14 +72,13 @@ struct KindsTick {
   double timed = 0;  // as KindTick::timed, for the port's usual request
   // The connections a second that a published port had before it overflowed, over those that it hands over now. 0: no news
   double calm_share = 0;
-  double cores = 0;       // that the replicas have used in the last second
-  double cores_most = 0;  // that their limits and their box allow them; 0: unknown
+  double cores = 0;              // that the replicas have used in the last second
+  double cores_most = 0;         // that their limits and their box allow them; 0: unknown
+  bool callee_computes = false;  // as CallersOfComputingServices says
   DoorClients door{};
   double boxes = kBoxesCounted;  // as in LimitTick
 
   bool Computes() const { return cores >= kComputingCores; }
-  // Returns whether requests may be waiting for each other's processor.
-  bool SharesProcessor() const { return cores >= kSharedCores; }
   // Returns whether a published port has let requests in before these.
   bool IsBypassed() const;
   // Returns whether the processor is full as well.
@@ -117,6 +116,8 @@ class RequestKinds {
   // 0: unknown.
   double usual() const;
   bool Lasts(const std::string& kind) const;
+  // Returns whether requests may be waiting for each other's processor, in the replicas or in a service that they call.
+  bool SharesProcessor() const { return cores_ >= kSharedCores; }
 
   // Takes over from `stored`, the text of the service's KindsNote, what is unknown here. Returns a new text for the note if
   // that would tell other boxes something that matters. The pauses between such texts grow from 5 s to 30 minutes.
@@ -220,13 +221,14 @@ class RequestKinds {
   // request_kinds_roles.cc
   void CountLateAnswers(double now, double prompt, double late, Kind& kind) const;
   void WatchStrain(double now, const KindsTick& tick);
+  bool MayWaitForCallee(const KindsTick& tick);
   void WatchProcessor(double seconds, const KindsTick& tick);
   // Returns whether known pages show that the requests inside wait for each other.
   bool IsStrained() const;
   // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
   double PresumedAfter() const;
   bool MayBeBacklog(double now, const Kind& kind) const;
-  double NewCrowd(double now, const AnswerTimes& prompt, const Kind& kind) const;
+  double CrowdWithoutWork(double now, const AnswerTimes& prompt, const Kind& kind) const;
   void PromoteRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
   void RefuteRole(double now, const AnswerTimes& prompt, Kind& kind) const;
   void Probe(double now, double seconds, const KindsTick& tick, const KindTick& measured,
@@ -251,6 +253,9 @@ class RequestKinds {
   double busy_ = 0;     // the normal times of a second's answers
   double stretch_ = 1;  // of the last look with answers
   double inside_before_ = 0;
+  double cores_ = 0;  // those of the replicas, and one more while requests may be waiting for a callee's
+  double callee_computes_since_ = kNever;  // while no request waits
+  double callee_had_work_at_ = -1e9;       // of its own
   double background_cores_ = 0;  // about the least use in the last seconds in which no request waited
   double extra_cores_ = 0;       // the present use beyond that
   double sharing_ = 0;  // the most requests inside while the replicas computed, since they were last idle

@@ -18,6 +18,8 @@ constexpr double kSettledAfter = 3;
 constexpr double kStalledLeast = 0.5, kStrainedSeconds = 1, kStrainLasts = 3;
 constexpr double kExplainedShare = 0.5;  // of a core or a worker
 constexpr double kProbedShare = 0.2;     // of the limit, from which on a kind is worth a probe
+// One busy second, as when a few visitors come together, marks a callee for 3 s (ComputingWatch).
+constexpr double kOtherWorkAfter = 3.5, kOtherWorkMemory = 300;
 
 }  // namespace
 
@@ -79,11 +81,20 @@ void RequestKinds::WatchStrain(double now, const KindsTick& tick) {
   was_saturated_ = IsContended() && (was_saturated_ || (has_refused_ && busy_ >= kExplainedShare));
 }
 
+// A callee that computes for seconds while no request waits has other work. Its use then tells nothing about a crowd.
+bool RequestKinds::MayWaitForCallee(const KindsTick& tick) {
+  callee_computes_since_ =
+      tick.callee_computes && !IsContended() ? std::min(callee_computes_since_, looked_at_) : kNever;
+  if (looked_at_ - callee_computes_since_ > kOtherWorkAfter) callee_had_work_at_ = looked_at_;
+  return tick.callee_computes && looked_at_ - callee_had_work_at_ > kOtherWorkMemory;
+}
+
 void RequestKinds::WatchProcessor(double seconds, const KindsTick& tick) {
+  cores_ = tick.cores + (MayWaitForCallee(tick) ? 1 : 0);
   if (!IsContended())
-    background_cores_ += (tick.cores - background_cores_) * (1 - std::exp(-seconds / kStaysAfter));
-  background_cores_ = std::min(background_cores_, tick.cores);
-  extra_cores_ = tick.cores - background_cores_;
+    background_cores_ += (cores_ - background_cores_) * (1 - std::exp(-seconds / kStaysAfter));
+  background_cores_ = std::min(background_cores_, cores_);
+  extra_cores_ = cores_ - background_cores_;
   // An app may have a single thread. A slow dependency makes pages late too, so only the processor shows hidden work.
   const double core = tick.cores_most > 0 ? std::min(1.0, tick.cores_most) : 1;
   computes_ = extra_cores_ >= kSharedCores * core;
@@ -108,7 +119,7 @@ bool RequestKinds::MayBeBacklog(double now, const Kind& kind) const {
 
 // Returns the requests that stay while idle replicas do the kind's usual work in its usual time. Those wait for no worker.
 // An answer from a cache shows nothing, and neither does one at the end of an outage.
-double RequestKinds::NewCrowd(double now, const AnswerTimes& prompt, const Kind& kind) const {
+double RequestKinds::CrowdWithoutWork(double now, const AnswerTimes& prompt, const Kind& kind) const {
   const double normal = std::max(kind.normal, kind.former), usual_work = prompt.count * normal;
   const bool is_usual = prompt.count > 0 && kGain * prompt.took >= usual_work &&
                         prompt.took <= kTimely * (usual_work + kUnnoticed);
@@ -124,7 +135,7 @@ void RequestKinds::PromoteRole(double now, const AnswerTimes& prompt, double pre
                                Kind& kind) const {
   const bool is_overtaken = !kind.probe.may_delay() && kind.Stays(now) && !MayBeBacklog(now, kind) &&
                             prompt.took < prompt.count * kPromptSeconds / 4;
-  const double crowd = NewCrowd(now, prompt, kind);
+  const double crowd = CrowdWithoutWork(now, prompt, kind);
   kind.late_count = std::max(kind.late_count, crowd);
   kind.overtaken = kind.overtaken || (is_overtaken && !(IsContended() && kind.IsMostlyWork()));
   if (kind.role != Role::kWork) {

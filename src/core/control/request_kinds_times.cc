@@ -22,7 +22,7 @@ bool RequestKinds::MayHoldUpOthers(const KindsTick& tick) const {
     return work.count > 0 && kind.role == Role::kWork && kind.learned > 0 &&
            (kind.learned <= kGuessed || work.Stretch() > kTimely);
   };
-  return has_refused_ || tick.SharesProcessor() || std::ranges::any_of(tick.kinds, is_in_doubt);
+  return has_refused_ || SharesProcessor() || std::ranges::any_of(tick.kinds, is_in_doubt);
 }
 
 double RequestKinds::TimeOfNewPage() const {
@@ -92,7 +92,7 @@ void RequestKinds::RaiseGuess(double seconds, const KindsTick& tick, const KindT
   if (!IsContended()) kind.filled = {};
   if (!IsNewWork(tick, kind)) return;
   // A request uses one core at a time, but the box may have more than one.
-  const double cores = std::min(1.0, tick.cores) * kind.inside / std::max(kind.inside, tick.inside);
+  const double cores = std::min(1.0, cores_) * kind.inside / std::max(kind.inside, tick.inside);
   kind.filled.Add({.count = measured.prompt + measured.late + measured.failed.count,
                    .took = std::min(seconds, 1.0) * cores});
   const double least = std::min(kPromptSeconds, kind.filled.took / (kind.filled.count + kind.inside));
@@ -122,7 +122,7 @@ void RequestKinds::RestoreNormal(double seconds, const AnswerTimes& answers, Kin
 void RequestKinds::TakeTimeOfPort(double now, const KindsTick& tick, const KindTick& measured, Kind& kind) {
   // The port has timed such a kind only after its overflow began. That fails for pages that share a processor.
   const bool is_late = kind.seen_at > 0;
-  if (is_late && tick.SharesProcessor()) return;
+  if (is_late && SharesProcessor()) return;
   kind.is_timed = true;
   if (kind.learned > kGuessed && kind.role != Role::kHolds) return;
   kind.normal = std::min(kPromptSeconds, measured.timed);

@@ -7,7 +7,8 @@ namespace hs {
 namespace {
 
 // Returns what is left for the limit. Requests with places of their own that are still queued are about to leave the queue.
-LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
+LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, const RequestKinds& kinds) {
+  double usual = kinds.usual();
   // A burst of a rare and slow kind cannot be answered in the usual time.
   if (tick.queued > 0 && share.slow.count > (tick.inside + tick.queued - share.places) / 3)
     usual = std::max(usual, share.slow.normal / std::max(1.0, share.slow.count));
@@ -16,7 +17,7 @@ LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
           .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
           .usual = usual,
           .computes = tick.Computes(),
-          .shares_processor = tick.SharesProcessor(),
+          .shares_processor = kinds.SharesProcessor(),
           .is_bypassed = tick.IsBypassed(),
           .is_filled_by_port = tick.IsFilledByPort(),
           .is_new_work = share.is_new_work,
@@ -48,7 +49,7 @@ ServiceLimits ServiceLimiter::Step(Time now, const KindsTick& tick,
   if (room_.room() < kRoomAtFirst) echo_ends_ = now + kOverloadEcho;
   ServiceLimits limits{.share = kinds_.Step(now, tick, now < echo_ends_ || limit_.is_guess())};
   KindsShare& share = limits.share;
-  LimitTick work = WorkOf(tick, share, kinds_.usual());
+  LimitTick work = WorkOf(tick, share, kinds_);
   work.refuses = room_.room() < kRoomAtFirst;
   work.has_refused = now < echo_ends_;
   // A replica that drains takes no part of the limit.

@@ -36,9 +36,7 @@ std::set<std::string> BusyServices(const std::set<std::string>& before, const st
                                  [](const DesiredService& of) -> const std::string& { return of.spec.name; });
     if (load.replicas == 0 || service == services.end() || service->spec.name != load.service) continue;
     if (service->spec.networks.empty()) continue;
-    const std::uint32_t limit = service->spec.limits.cpu_millicores;
-    const double cores = limit == 0 ? 1 : std::min(1.0, limit / 1000.0);
-    const double used = static_cast<double>(load.cpu) / load.replicas / cores;
+    const double used = ShareOfThread(static_cast<double>(load.cpu) / load.replicas, service->spec.limits);
     const double with_all_work = used * std::max(service->replicas, load.replicas) / load.replicas;
     if (before.contains(load.service) ? with_all_work >= kBusyUntil : used >= kBusyFrom)
       busy.insert(load.service);

@@ -21,11 +21,17 @@ struct ReplicaUse {
   // The size at which the replica has rested longest (core/worker/use_gauge.h). It is 0 while the replica
   // still grows after its first start.
   std::uint64_t usual_bytes = 0;
+  bool is_computing = false;  // as core/worker/computing_watch.h says
   friend bool operator==(const ReplicaUse&, const ReplicaUse&) = default;
 };
 
+// Returns `cores` as a share of what one thread of a replica can use.
+inline double ShareOfThread(double cores, const Limits& limits) {
+  return limits.cpu_millicores == 0 ? cores : cores / std::min(1.0, limits.cpu_millicores / 1000.0);
+}
+
 // One measurement of a box. In UseMeasured the CPU values are those of the last second, and the caller leaves
-// `usual_bytes` and both flags unset. In a NodeReport the CPU values are means of about a minute.
+// `usual_bytes` and all flags unset. In a NodeReport the CPU values are means of about a minute.
 struct BoxUse {
   std::uint64_t memory_total_bytes = 0;  // 0: the box was not measured, and no other field counts
   std::uint64_t memory_available_bytes = 0;

@@ -25,6 +25,11 @@ bool DiffersBy(std::uint64_t a, std::uint64_t b, std::uint64_t step) {
   return std::max(a, b) - std::min(a, b) > step;
 }
 
+bool IsTight(double millicores, const Capacity& capacity) {
+  return capacity.cpu_millicores > 0 &&
+         millicores * 1000 >= static_cast<double>(kTightPermille * capacity.cpu_millicores);
+}
+
 // Updates since when a condition holds, and returns whether it has held for `patience`.
 bool HasHeldFor(Time& since, Time now, bool holds, Duration patience) {
   since = holds ? std::min(since, now) : kNever;
@@ -33,11 +38,12 @@ bool HasHeldFor(Time& since, Time now, bool holds, Duration patience) {
 
 }  // namespace
 
-std::vector<ReplicaUse> UseGauge::FollowReplicas(Time now, const BoxUse& sample,
+std::vector<ReplicaUse> UseGauge::FollowReplicas(Time now, const BoxUse& sample, const Capacity& capacity,
                                                  const std::vector<ReplicaStatus>& statuses,
                                                  const std::vector<DesiredService>& services) {
   std::map<ReplicaId, Replica> gone = std::exchange(replicas_, {});
   std::vector<ReplicaUse> uses;
+  const bool is_box_full = IsTight(sample.cpu_millicores.value_or(0), capacity);
   for (const ReplicaStatus& status : statuses) {
     const ReplicaUse* measured = sample.Find(status.id);
     const bool is_known = measured != nullptr || gone.contains(status.id);
@@ -52,11 +58,13 @@ std::vector<ReplicaUse> UseGauge::FollowReplicas(Time now, const BoxUse& sample,
     const std::uint64_t bytes =
         measured == nullptr ? 0 : std::max<std::uint64_t>(measured->now.memory_bytes, 1);
     replica.highest_bytes = std::max(replica.highest_bytes, bytes);
-    MoveMean(replica.cpu_millicores, measured == nullptr ? 0 : measured->now.cpu_millicores,
-             now - sampled_at_, kCpuMeanOver);
+    const double millicores = measured == nullptr ? 0 : measured->now.cpu_millicores;
+    MoveMean(replica.cpu_millicores, millicores, now - sampled_at_, kCpuMeanOver);
+    const DesiredService* service = FindDesired(services, status.service);
+    const double share =
+        ShareOfThread(millicores / 1000, service == nullptr ? Limits{} : service->spec.limits);
     if (measured != nullptr && status.state == ReplicaState::kRunning) {
       if (!replica.usual) {
-        const DesiredService* service = FindDesired(services, status.service);
         const UseHistory stored = service == nullptr ? UseHistory{} : service->use;
         replica.usual.emplace(
             now, stored.usual_bytes,
@@ -66,7 +74,8 @@ std::vector<ReplicaUse> UseGauge::FollowReplicas(Time now, const BoxUse& sample,
     }
     uses.push_back({status.id,
                     {static_cast<std::uint32_t>(replica.cpu_millicores), bytes},
-                    replica.usual ? replica.usual->bytes() : 0});
+                    replica.usual ? replica.usual->bytes() : 0,
+                    replica.computing.Step(now, share, is_box_full)});
   }
   // The next move waits until the means of both boxes show the effect of this one.
   for (const auto& [id, replica] : gone) {
@@ -85,9 +94,8 @@ void UseGauge::FollowCpu(Time now, const BoxUse& sample, const Capacity& capacit
   for (const ReplicaUse& replica : sample.replicas) system -= replica.now.cpu_millicores;
   MoveMean(system_cpu_millicores_, std::max(system, 0.0), now - sampled_at_,
            std::min(kCpuMeanOver, now - began_));
-  const bool is_tight =
-      recent_cpu_millicores_ * 1000 >= static_cast<double>(kTightPermille * capacity.cpu_millicores);
-  use.is_cpu_tight = HasHeldFor(cpu_tight_since_, now, is_tight, kCpuTightAfter);
+  use.is_cpu_tight =
+      HasHeldFor(cpu_tight_since_, now, IsTight(recent_cpu_millicores_, capacity), kCpuTightAfter);
   if (now - began_ < kCpuPublishedEvery) return;
   auto millicores = static_cast<std::uint32_t>(system_cpu_millicores_);
   for (const ReplicaUse& replica : use.replicas) millicores += replica.now.cpu_millicores;
@@ -115,6 +123,13 @@ bool UseGauge::HasMemoryChanged(const BoxUse& use) const {
   });
 }
 
+bool UseGauge::HasComputingChanged(const BoxUse& use) const {
+  return std::ranges::any_of(use.replicas, [this](const ReplicaUse& replica) {
+    const ReplicaUse* before = published_.Find(replica.id);
+    return replica.is_computing != (before != nullptr && before->is_computing);
+  });
+}
+
 bool UseGauge::HasCpuChanged(const BoxUse& use, const Capacity& capacity) const {
   if (!use.cpu_millicores || !published_.cpu_millicores)
     return use.cpu_millicores != published_.cpu_millicores;
@@ -133,7 +148,7 @@ bool UseGauge::Step(Time now, const BoxUse& sample, const Capacity& capacity,
   if (!published_.IsMeasured()) began_ = sampled_at_ = refreshed_at_ = now;
   BoxUse use = sample;
   use.memory_available_bytes = std::min(use.memory_available_bytes, use.memory_total_bytes);
-  use.replicas = FollowReplicas(now, sample, statuses, services);
+  use.replicas = FollowReplicas(now, sample, capacity, statuses, services);
   FollowCpu(now, sample, capacity, use);
   const bool is_tight = use.memory_available_bytes * 1000 <= (1000 - kTightPermille) * use.memory_total_bytes;
   use.is_memory_tight = HasHeldFor(memory_tight_since_, now, is_tight, kMemoryTightAfter);
@@ -141,7 +156,8 @@ bool UseGauge::Step(Time now, const BoxUse& sample, const Capacity& capacity,
 
   const bool refreshes = now - refreshed_at_ >= kUseRefreshedEvery;
   const std::uint64_t disk = use.disk_free_bytes.value_or(0);
-  if (!refreshes && !HasMemoryChanged(use) && use.is_cpu_tight == published_.is_cpu_tight &&
+  if (!refreshes && !HasMemoryChanged(use) && !HasComputingChanged(use) &&
+      use.is_cpu_tight == published_.is_cpu_tight &&
       !DiffersBy(disk, published_.disk_free_bytes.value_or(0), std::max<std::uint64_t>(disk / 8, 16 << 20)) &&
       !(now - published_at_ >= kCpuPublishedEvery && HasCpuChanged(use, capacity)))
     return false;

@@ -2,7 +2,7 @@
 //
 // It averages the CPU, learns each replica's usual size, and notes whether the box has stayed tight. Every
 // change of a report is flooded, so the published value changes only where that could change a decision. A
-// replica's new peak is published at once.
+// replica's new peak is published at once, and so is whether it computes.
 #pragma once
 
 #include <map>
@@ -12,6 +12,7 @@
 #include "core/model/document.h"
 #include "core/model/member.h"
 #include "core/model/use.h"
+#include "core/worker/computing_watch.h"
 #include "core/worker/usual_size.h"
 
 namespace hs {
@@ -30,14 +31,16 @@ class UseGauge {
     std::optional<UsualSize> usual;  // unset until the replica has been healthy
     bool is_adopted = false;         // It already ran at the first measurement.
     double cpu_millicores = 0;
+    ComputingWatch computing;
     std::uint64_t highest_bytes = 1;
     std::uint64_t published_max_bytes = 0;  // since the last refresh
   };
-  std::vector<ReplicaUse> FollowReplicas(Time now, const BoxUse& sample,
+  std::vector<ReplicaUse> FollowReplicas(Time now, const BoxUse& sample, const Capacity& capacity,
                                          const std::vector<ReplicaStatus>& statuses,
                                          const std::vector<DesiredService>& services);
   void FollowCpu(Time now, const BoxUse& sample, const Capacity& capacity, BoxUse& use);
   bool HasMemoryChanged(const BoxUse& use) const;
+  bool HasComputingChanged(const BoxUse& use) const;
   bool HasCpuChanged(const BoxUse& use, const Capacity& capacity) const;
 
   std::map<ReplicaId, Replica> replicas_;

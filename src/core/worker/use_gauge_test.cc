@@ -44,6 +44,8 @@ TEST(UsualSize, AReplicaBelowItsServicesSizeStillCountsAsStarting) {
 struct GaugedBox {
   UseGauge gauge;
   Time now = Time{} + 1h;
+  std::vector<DesiredService> services;
+  std::uint32_t system_millicores = 0;
 
   // Returns how often the published use changed.
   int Run(int seconds, std::uint64_t mib, std::uint32_t millicores = 0) {
@@ -52,14 +54,35 @@ struct GaugedBox {
       const std::uint64_t bytes = (mib + static_cast<std::uint64_t>(i % 2)) << 20;
       const BoxUse sample{.memory_total_bytes = 1000 << 20,
                           .memory_available_bytes = (1000 << 20) - bytes,
-                          .cpu_millicores = millicores,
+                          .cpu_millicores = system_millicores + millicores,
                           .replicas = {{ReplicaId{1}, {millicores, bytes}}}};
-      changes += gauge.Step(now, sample, {1000, 1000 << 20},
-                            {{.id = ReplicaId{1}, .service = "web", .state = ReplicaState::kRunning}}, {});
+      changes +=
+          gauge.Step(now, sample, {1000, 1000 << 20},
+                     {{.id = ReplicaId{1}, .service = "web", .state = ReplicaState::kRunning}}, services);
     }
     return changes;
   }
 };
+
+TEST(UseGauge, ComputingIsPublishedAtOnceAndEndsAfterSecondsOfLittleUse) {
+  for (const std::uint32_t limit : {0U, 200U}) {
+    GaugedBox box;
+    box.services.resize(1);
+    box.services[0].spec.name = "web";
+    box.services[0].spec.limits.cpu_millicores = limit;
+    const auto computes_after = [&](int seconds, std::uint32_t percent) {
+      box.Run(seconds, 200, percent * (limit == 0 ? 1000 : limit) / 100);
+      return box.gauge.published().replicas.at(0).is_computing;
+    };
+    EXPECT_FALSE(computes_after(65, 60));
+    EXPECT_TRUE(computes_after(1, 80));
+    EXPECT_TRUE(computes_after(2, 60));
+    EXPECT_FALSE(computes_after(1, 60));
+    box.system_millicores = 850;
+    EXPECT_FALSE(computes_after(1, 10));
+    EXPECT_TRUE(computes_after(1, 50));
+  }
+}
 
 TEST(UseGauge, NoiseIsNotPublishedAndANewPeakIsAtOnce) {
   GaugedBox box;

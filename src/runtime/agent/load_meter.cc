@@ -7,11 +7,12 @@
 
 #include "api/load/loads.h"
 #include "api/record/history_answer.h"
-#include "core/control/request_kinds.h"
+#include "core/control/bottleneck.h"
 #include "core/door/near_replicas.h"
 #include "core/model/sleep.h"
 #include "core/observation/load_table.h"
 #include "core/record/measures.h"
+#include "core/worker/sight.h"
 #include "runtime/agent/log.h"
 #include "runtime/agent/request_recorder.h"
 #include "runtime/network/call_meter.h"
@@ -20,6 +21,8 @@
 
 namespace hs {
 namespace {
+
+constexpr Duration kCallersKept = 150ms;  // The limiter asks for each service at each look.
 
 void KeepNode(History& history, record::Recorder& recorder, const std::string& box, Now now,
               const LocalLoad& load) {
@@ -150,20 +153,32 @@ Result<void> LoadMeter::Open() {
     return std::move(sockets).value_or(std::vector<PeerClosedSocket>{});
   });
   if (auto opened = telemetry_.Open([this] { proxies_.door().LookAtLimits(); }); !opened) return opened;
-  proxies_.door().AddMeasuresBy([this](const std::string& service, KindsTick& tick) {
-    if (load_ == nullptr) return;
-    const DesiredService* desired = FindDesired(box_.node().Services(), service);
-    const std::uint32_t limit = desired == nullptr ? 0 : desired->spec.limits.cpu_millicores;
-    for (const ReplicaMeasure& replica : load_->replicas) {
-      if (replica.service != service) continue;
-      tick.cores += replica.used_cores;
-      tick.cores_most += limit == 0 ? load_->cpu.cores : limit / 1000.0;
-    }
-    tick.cores_most = std::min(tick.cores_most, CoresWithinReach(load_->cpu, tick.cores));
-    if (const auto found = clients_.find(service); found != clients_.end()) tick.door = found->second;
-  });
+  proxies_.door().AddMeasuresBy(
+      [this](const std::string& service, KindsTick& tick) { AddMeasures(service, tick); });
   for (const std::string& words : sense_.Missing()) Log("load: {}", words);
   return {};
+}
+
+void LoadMeter::AddMeasures(const std::string& service, KindsTick& tick) {
+  if (load_ == nullptr) return;
+  const Node& node = box_.node();
+  const DesiredService* desired = FindDesired(node.Services(), service);
+  const std::uint32_t limit = desired == nullptr ? 0 : desired->spec.limits.cpu_millicores;
+  for (const ReplicaMeasure& replica : load_->replicas) {
+    if (replica.service != service) continue;
+    tick.cores += replica.used_cores;
+    tick.cores_most += limit == 0 ? load_->cpu.cores : limit / 1000.0;
+  }
+  tick.cores_most = std::min(tick.cores_most, CoresWithinReach(load_->cpu, tick.cores));
+  if (const auto found = clients_.find(service); found != clients_.end()) tick.door = found->second;
+  if (const Time now = ReadClocks().mono; now - callers_found_at_ >= kCallersKept) {
+    const std::vector<CallLoad>* calls = calls_ == nullptr ? nullptr : calls_->Rates(now);
+    callers_of_computing_ =
+        CallersOfComputingServices(node.Services(), calls == nullptr ? std::span<const CallLoad>{} : *calls,
+                                   node.See().Reports(), node.Members());
+    callers_found_at_ = now;
+  }
+  tick.callee_computes = callers_of_computing_.contains(service);
 }
 
 void LoadMeter::CollectDoorRequest(std::string_view line) {

@@ -3,7 +3,9 @@
 // It also tells the proxy between services which replicas are busy. Views share the results, which never change once made.
 #pragma once
 
-#include "core/control/queue_room.h"
+#include <set>
+
+#include "core/control/request_kinds.h"
 #include "core/observation/history.h"
 #include "core/record/recorder.h"
 #include "runtime/agent/proxies.h"
@@ -37,6 +39,7 @@ class LoadMeter {
   void RecordRequests(const std::vector<ServiceLoad>& doors);
   void CollectDoorRequest(std::string_view line);
   void LookAtCalls(Time now);
+  void AddMeasures(const std::string& service, KindsTick& tick);
   void TakeLoad(const std::vector<ServiceLoad>& doors, const MetricReader::Round& metrics, BusHost& bus);
 
   BoxDriver& box_;
@@ -55,7 +58,9 @@ class LoadMeter {
   std::shared_ptr<const DoorTotalsByService> door_totals_;  // the same
   std::shared_ptr<const CallTotalsByPair> call_totals_;
   std::map<std::string, DoorClients> clients_;  // by service
-  std::unique_ptr<CallTelemetry> calls_;        // from the first Measure on
+  std::set<std::string> callers_of_computing_;
+  Time callers_found_at_{};
+  std::unique_ptr<CallTelemetry> calls_;  // from the first Measure on
   DoorTelemetry telemetry_{box_.loop(), proxies_.door_config(), [] { return ReadClocks().mono; }};
 };
 

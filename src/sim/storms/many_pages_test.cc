@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/storms/modelled_site_test.h"
+#include "sim/storms/storm_run.h"
 
 namespace hs::sim {
 namespace {
@@ -318,6 +319,23 @@ TEST(WholeWork, PagesThatHangTogetherGetTheirPlacesWhileOthersAreServed) {
     }
   }
   EXPECT_LT(refused, 0.05 * visits);
+}
+
+TEST(ConcurrencyLimit, RarePagesThatShareTheProcessorOfADatabaseAreNoLongPolls) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    const StormSite site{.seed = seed,
+                         .limit = StormSite::Limit::kDatabaseProcessor,
+                         .workers = 1,
+                         .page = 0.3,
+                         .spread = 0.02,
+                         .paths = 8,
+                         .assets = 5,
+                         .calm = 12,
+                         .calm_visitors = 0.5,
+                         .visitors = 60,
+                         .upset_page = 0.3};
+    EXPECT_GT(RunStormSite(site, true).served, 0.6) << "seed " << seed;
+  }
 }
 
 }  // namespace

@@ -217,6 +217,7 @@ void ModelledSite::Begin(Request request) {
   const bool takes_turns = computes && request.path.needs_worker;
   const double turn = takes_turns ? std::min(request.left, 0.01) : request.left;
   if (takes_turns && !computes_elsewhere) UseProcessor(turn);
+  if (takes_turns && reports_database) database_seconds_ += turn;
   request.left -= turn;
   if (request.path.insists) listening_.emplace(request.visit, request);
   At(now + turn, [this, request = std::move(request)] {
@@ -239,6 +240,8 @@ void ModelledSite::UseProcessor(double seconds) {
 void ModelledSite::MeasureSecond() {
   At(now + 1, [this] { MeasureSecond(); });
   cores_ = std::exchange(cpu_seconds_, 0);
+  if (database_has_other_work && database_has_other_work(now)) database_seconds_ += 1;
+  database_computes_ = database_.Step(Now(), std::exchange(database_seconds_, 0));
   door_ = {door_share * std::exchange(counted_.arrivals, 0),
            door_share * std::exchange(counted_.departures, 0) / 2};  // The door misses many.
 }
@@ -286,6 +289,7 @@ void ModelledSite::Look(Box& box) {
   }
   box.tick.cores = cores_ + background_cores;
   box.tick.cores_most = spare_cores + (computes && !computes_elsewhere ? workers * quota : quota);
+  box.tick.callee_computes = database_computes_;
   box.tick.door = door_;
   box.tick.boxes = std::min(kBoxesCounted, static_cast<double>(boxes_.size()));
   box.tick.timed = timed_usual;

@@ -14,6 +14,7 @@
 
 #include "base/prng.h"
 #include "core/control/service_limiter.h"
+#include "core/worker/computing_watch.h"
 
 namespace hs::sim {
 
@@ -56,7 +57,9 @@ class ModelledSite {
   int assets = 0;
   bool has_one_connection = false;  // A visitor asks for one asset after the other.
   bool computes = false;            // The workers are processors, which all requests inside take in turns.
-  bool computes_elsewhere = false;  // They are those of a database, so the door does not see their use.
+  bool computes_elsewhere = false;  // They are those of a database.
+  bool reports_database = false;    // It runs in the cluster, so the door learns whether it computes.
+  std::function<bool(double now)> database_has_other_work;  // It then computes, and delays no request.
   double quota = 1;          // of each processor's time. The kernel pauses them for the rest of each 100 ms.
   double page_computes = 0;  // the seconds of one processor that each page uses, if workers are none
   double background_cores = 0;
@@ -161,6 +164,9 @@ class ModelledSite {
   std::map<std::size_t, Request> listening_;  // the requests inside whose clients insist, by visit
   std::map<std::uint64_t, std::vector<double>> handed_at_;
   double stalled_until_ = 0, rests_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
+  double database_seconds_ = 0;
+  ComputingWatch database_;
+  bool database_computes_ = false;
   double period_ends_ = 0, quota_used_ = 0;
   DoorClients counted_, door_;
   int busy_ = 0;

@@ -62,7 +62,7 @@ class StormRun {
   void BuildApp() {
     model_.workers = site_.workers;
     model_.computes = site_.limit != StormSite::Limit::kWorkers;
-    model_.computes_elsewhere = site_.limit == StormSite::Limit::kDatabaseProcessor;
+    model_.computes_elsewhere = model_.reports_database = site_.limit == StormSite::Limit::kDatabaseProcessor;
     model_.quota = site_.quota;
     model_.page = {.kind = "1",
                    .seconds = site_.page,

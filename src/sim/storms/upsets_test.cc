@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <cmath>
+
 #include "sim/storms/modelled_site_test.h"
 
 namespace hs::sim {
@@ -223,6 +225,21 @@ TEST(ServiceLimiter, BurstsForANewSlowPathThatTheAppCanServeAreNotRefused) {
                                usual, std::to_underlying(start));
         }
       }
+    }
+  }
+}
+
+TEST(ServiceLimiter, ADatabaseWithOtherWorkCostsAnAppWithRoomNoRequest) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    for (const double computing_seconds : {2.0, 10.0}) {
+      ModelledSite site(seed);
+      site.workers = 1000;
+      site.page.seconds = 0.1;
+      site.visitors = 5;
+      site.database_has_other_work = [&](double now) { return std::fmod(now, 10) < computing_seconds; };
+      site.Run(20 + static_cast<double>(seed));
+      site.Come({"7", 1.2}, 100);
+      EXPECT_EQ(site.Run(15).Refused(), 0) << computing_seconds << " of 10 s, seed " << seed;
     }
   }
 }

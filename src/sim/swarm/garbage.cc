@@ -58,7 +58,8 @@ NodeReport DrawStaleReport(const Host& host, Prng& prng) {
                 .cpu_millicores = static_cast<std::uint32_t>(prng.Next()),
                 .is_memory_tight = prng.Chance(0.5),
                 .is_cpu_tight = prng.Chance(0.5)};
-  for (const auto& [id, process] : host.processes) report.use.replicas.push_back({id, {0, bytes()}, bytes()});
+  for (const auto& [id, process] : host.processes)
+    report.use.replicas.push_back({id, {0, bytes()}, bytes(), report.use.is_cpu_tight});
   return report;
 }
 

@@ -7,6 +7,7 @@ All requests of /compute share one processor, as those of PHP do. So does any re
 /api takes 0.1 s during that time, and otherwise 10 s. /other always takes 0.1 s.
 /chat is a long poll that a message ends after 3 s on average.
 /feed takes 0.02 s, and 3 to 25 s for a request with the header X-Poll.
+/report waits for /compute of the instance that serves the Unix socket DATABASE. That one has IS_DATABASE set.
 """
 
 import asyncio
@@ -47,6 +48,11 @@ async def serve(reader, writer):
         if path in WORK_SECONDS and time.monotonic() >= upset["cache"]:
             async with workers:
                 await asyncio.sleep(WORK_SECONDS[path])
+        if word == "report":
+            answer, question = await asyncio.open_unix_connection(os.environ["DATABASE"])
+            question.write(b"GET /compute HTTP/1.1\r\n\r\n")
+            await answer.read()
+            question.close()
         if word == "wait":
             await asyncio.sleep(2)
         if word == "chat":
@@ -74,6 +80,8 @@ async def serve(reader, writer):
 
 
 async def main():
+    if "IS_DATABASE" in os.environ:
+        await asyncio.start_unix_server(serve, os.environ["DATABASE"], backlog=4096)
     server = await asyncio.start_server(serve, os.environ["HOST"], int(os.environ["PORT"]), backlog=4096)
     await server.serve_forever()
 
