@@ -25,7 +25,7 @@ services:
 WITH_DATABASE = """
 name: shop
 services:
-  web:
+  {app}:
     x-process: {{command: [python3, -S, {program}]}}
     environment: {{DATABASE: {socket}}}
     x-http: {{path: /}}
@@ -144,17 +144,36 @@ class Storm(ClusterCase):
         seconds = self.seconds_of(self.visitors(doors, "--page", "/compute/viral", "--patience", "5", "50:12"))
         self.assertGreater(sum(second["served"] for second in seconds[6:12]), 0.5 * 6 / 0.3, seconds)
 
-    def test_new_pages_that_share_the_processor_of_a_database_on_another_box_are_no_long_polls(self):
+    def deploy_with_database(self, app):
+        """Returns the door of the app's box, and the database's socket. A box remembers storms by the name `app`."""
         first, second = self.cluster.nodes
         socket = os.path.join(self.cluster.directory, "db.sock")
-        self.cluster.deploy(self.write_compose(WITH_DATABASE.format(program=PROGRAM, socket=socket, first=first, second=second)))
-        self.wait_healthy("web", 1)
+        stack = WITH_DATABASE.format(app=app, program=PROGRAM, socket=socket, first=first, second=second)
+        self.cluster.deploy(self.write_compose(stack))
+        self.wait_healthy(app, 1)
         self.wait_door(first)
-        self.cluster.wait(lambda: os.path.exists(socket), PATIENCE, "the database listens")
+        return first.door, socket
+
+    def test_new_pages_that_share_the_processor_of_a_database_on_another_box_are_no_long_polls(self):
+        door, _ = self.deploy_with_database("reports")
         for _ in range(4):
-            self.assertEqual(get(first.door, "/report")[0], 200)
-        seconds = self.seconds_of(self.visitors([first.door], "--page", "/report/viral", "--patience", "5", "50:14"))
+            self.assertEqual(get(door, "/report")[0], 200)
+        seconds = self.seconds_of(self.visitors([door], "--page", "/report/viral", "--patience", "5", "50:14"))
         self.assertGreater(sum(second["served"] for second in seconds[7:14]), 0.5 * 7 / 0.3, seconds)
+
+    @long_only
+    def test_a_database_with_other_work_costs_an_app_with_room_no_request(self):
+        door, socket = self.deploy_with_database("forum")
+        job = self.enterContext(subprocess.Popen(["curl", "-s", "--unix-socket", socket, "http://db/compute?[1-150]"],
+                                                 stdout=subprocess.DEVNULL))
+        self.addCleanup(job.kill)
+        with Load(f"http://{door}/other", rate=5, timeout=10) as pages:
+            time.sleep(12)
+            with Load(f"http://{door}/wait/new", rate=20, timeout=10) as slow:
+                time.sleep(15)
+                self.assert_none_failed(slow.stop(), least=200)
+            self.assert_none_failed(pages.stop(), least=100)
+        self.assertIsNone(job.poll())
 
     def test_an_endpoint_that_hangs_keeps_no_healthy_page_out(self):
         doors = self.routed_doors()

@@ -83,8 +83,8 @@ void RequestKinds::WatchStrain(double now, const KindsTick& tick) {
 
 // A callee that computes for seconds while no request waits has other work. Its use then tells nothing about a crowd.
 bool RequestKinds::MayWaitForCallee(const KindsTick& tick) {
-  callee_computes_since_ =
-      tick.callee_computes && !IsContended() ? std::min(callee_computes_since_, looked_at_) : kNever;
+  const bool is_unexplained = tick.callee_computes && looked_at_ - queued_at_ > kStaysAfter;
+  callee_computes_since_ = is_unexplained ? std::min(callee_computes_since_, looked_at_) : kNever;
   if (looked_at_ - callee_computes_since_ > kOtherWorkAfter) callee_had_work_at_ = looked_at_;
   return tick.callee_computes && looked_at_ - callee_had_work_at_ > kOtherWorkMemory;
 }
