@@ -1,5 +1,7 @@
 #include "runtime/transport/tls.h"
 
+#include <openssl/x509v3.h>
+
 #include <algorithm>
 #include <array>
 #include <boost/asio/buffer.hpp>
@@ -52,6 +54,15 @@ void Configure(TlsContext& context) {
   SSL_CTX_set_options(raw, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
 }
 
+// OpenSSL would decode them in the first handshake, and hand them to other threads in a way that TSan cannot see.
+void DecodeExtensionsOfAuthorities(SSL_CTX* context) {
+  const auto* authorities = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+  for (int i = 0; i < sk_X509_OBJECT_num(authorities); ++i) {
+    if (X509* authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(authorities, i)))
+      X509_get_extension_flags(authority);
+  }
+}
+
 }  // namespace
 
 Result<std::shared_ptr<TlsContext>> MakeTlsContext(const Identity& identity) {
@@ -65,6 +76,7 @@ Result<std::shared_ptr<TlsContext>> MakeTlsContext(const Identity& identity) {
     if (identity.other)
       context->add_certificate_authority(boost::asio::buffer(identity.other->keys.authority.certificate_pem));
     SSL_CTX* raw = context->native_handle();
+    DecodeExtensionsOfAuthorities(raw);
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(raw), X509_V_FLAG_NO_CHECK_TIME);
     context->set_verify_mode(boost::asio::ssl::verify_peer);
     // Tells browsers that only a node's certificate is wanted, so that they do not ask people for one.
