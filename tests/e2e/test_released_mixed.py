@@ -6,6 +6,7 @@ import os
 import pathlib
 import shutil
 import tempfile
+import time
 import unittest
 from typing import Any
 
@@ -17,12 +18,18 @@ from support import PATIENCE, ClusterCase, get, long_only, run
 from surface import lay_out
 
 
+def service_of(replica: str) -> str:
+    """A numbered replica is placed like a service of its own, such as `queue-1`."""
+    return replica.rpartition("-")[0]
+
+
 class Upgrade(ClusterCase):
     """Starts with the released version. Boxes are upgraded one at a time, and then taken back one at a time."""
 
     SIZE = 3
     RELEASE: Release
     released: str  # its program
+    changes: list[tuple[float, str, str]]  # when in milliseconds, the id of the box, and the program that it runs since
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -30,6 +37,7 @@ class Upgrade(ClusterCase):
         cls.cluster = Cluster(cls.SIZE, first=cls.FIRST, extra=cls.EXTRA, directory=directory)
         cls.addClassCleanup(cls.cluster.close)
         cls.released = cls.RELEASE.program(os.path.join(directory, "released"))
+        cls.changes = []
         for node in cls.cluster.nodes:
             node.binary = cls.released
         cls.cluster.start()
@@ -40,8 +48,10 @@ class Upgrade(ClusterCase):
 
     def change(self, node: Node, binary: str) -> None:
         """Ends the agent of one box, starts that of another version, and waits until the cluster is steady again."""
+        identity = node.get("/v1/inspect/" + node.name)["id"]
         node.stop_agent()
         node.binary = binary
+        self.changes.append((time.time() * 1000, identity, binary))
         node.start()
         self.cluster.wait_members(self.SIZE, PATIENCE)
         self.cluster.wait_steady(PATIENCE)
@@ -51,15 +61,43 @@ class Upgrade(ClusterCase):
     def after_change(self, node: Node) -> None:
         """What a release has to show beyond the common checks, after each step."""
 
-    def assert_same_replicas(self, before: list[dict[str, Any]], step: str) -> None:
-        """The message names each replica that ended or started, and has the cluster's events."""
+    def is_from_release(self, event: dict[str, Any]) -> bool:
+        programs = [binary for at_ms, identity, binary in self.changes if identity == event["node"] and at_ms <= event["at_ms"]]
+        return not programs or programs[-1] == self.released
+
+    def left_overloaded_box(self, before: list[dict[str, Any]]) -> set[str]:
+        """The services whose only replica a released controller has moved off a box that was overloaded.
+
+        The releases do that on a busy machine, with or without an upgrade. Today's controller must not.
+        """
+        services = [service_of(row["replica"]) for row in before]
+        only = {service: row["node"] for service, row in zip(services, before, strict=True) if services.count(service) == 1}
+        overloaded, moved = set(), set()
+        for event in self.events():
+            service = service_of(event["subject"])
+            if event["kind"] == "node.strained":
+                overloaded.add(event["subject"])
+            elif event["kind"] == "plan.move" and only.get(service) in overloaded and self.is_from_release(event):
+                moved.add(service)
+        return moved
+
+    def differences(self, before: list[dict[str, Any]]) -> list[str]:
+        """A line for each replica that ended or started."""
+        after = self.cluster.replicas()
+        excused = self.left_overloaded_box(before)
+
         def described(rows: list[dict[str, Any]]) -> dict[tuple[str, int], str]:
             return {(row["replica"], row["pid"]): "{service} {replica} on {node}, pid {pid}, {state}".format(**row)
-                    for row in rows}
-        old, new = described(before), described(self.cluster.replicas())
-        lines = [f"ended: {old[key]}" for key in old if key not in new] + [f"new: {new[key]}" for key in new if key not in old]
-        if lines:
-            self.fail("\n".join([step, *lines, self.cluster.cli("events", "-n", "80")]))
+                    for row in rows if service_of(row["replica"]) not in excused}
+        old, new = described(before), described(after)
+        return [f"ended: {old[key]}" for key in old if key not in new] + [f"new: {new[key]}" for key in new if key not in old]
+
+    def assert_same_replicas(self, before: list[dict[str, Any]], step: str) -> None:
+        """The controllers' decisions come before the other events, since a report may cut the message short."""
+        if lines := self.differences(before):
+            decisions = [f"{event['kind']} {event['subject']}: {event['cause']}" for event in self.events()
+                         if event["kind"] in ("plan.start", "plan.move", "plan.stop")]
+            self.fail("\n".join([step, *lines, *decisions[-3:], self.cluster.cli("events", "-n", "80")]))
 
     def up_and_back(self, clients: int = 0) -> None:
         """`clients`: the most requests under way at each door; 0: the rate is fixed, and the test belongs into alone.txt.
@@ -82,8 +120,8 @@ class Upgrade(ClusterCase):
                     step = f"{node.name} runs {binary}"
                     self.change(node, binary)
                     with contextlib.suppress(Timeout):  # the assertion names what is missing
-                        self.cluster.wait(lambda: {row["replica"] for row in before} <= set(self.pids()), PATIENCE,
-                                          "all boxes have reported")
+                        self.cluster.wait(lambda: not any(line.startswith("ended") for line in self.differences(before)),
+                                          PATIENCE, "all boxes have reported")
                     self.assert_same_replicas(before, step)
                     # Each version writes while the other is there, and all keep the same.
                     node.cli("scale", "echo=3")
