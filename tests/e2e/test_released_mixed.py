@@ -65,8 +65,8 @@ class Upgrade(ClusterCase):
         programs = [binary for at_ms, identity, binary in self.changes if identity == event["node"] and at_ms <= event["at_ms"]]
         return not programs or programs[-1] == self.released
 
-    def left_overloaded_box(self, before: list[dict[str, Any]]) -> set[str]:
-        """The services whose only replica a released controller has moved off a box that was overloaded.
+    def moved_off_overload(self, before: list[dict[str, Any]]) -> set[str]:
+        """The replicas that a released controller started to move a service's only replica off an overloaded box.
 
         The releases do that on a busy machine, with or without an upgrade. Today's controller must not.
         """
@@ -74,23 +74,25 @@ class Upgrade(ClusterCase):
         only = {service: row["node"] for service, row in zip(services, before, strict=True) if services.count(service) == 1}
         overloaded, moved = set(), set()
         for event in self.events():
-            service = service_of(event["subject"])
+            source = only.get(service_of(event["subject"]))
             if event["kind"] == "node.strained":
                 overloaded.add(event["subject"])
-            elif event["kind"] == "plan.move" and only.get(service) in overloaded and self.is_from_release(event):
-                moved.add(service)
-        return moved
+            elif event["kind"] == "plan.move" and source in overloaded and self.is_from_release(event):
+                moved.add(event["subject"])
+        return moved - {row["replica"] for row in before}
 
     def differences(self, before: list[dict[str, Any]]) -> list[str]:
         """A line for each replica that ended or started."""
         after = self.cluster.replicas()
-        excused = self.left_overloaded_box(before)
+        successors = self.moved_off_overload(before) & {row["replica"] for row in after}
+        replaced = set(map(service_of, successors))
 
         def described(rows: list[dict[str, Any]]) -> dict[tuple[str, int], str]:
             return {(row["replica"], row["pid"]): "{service} {replica} on {node}, pid {pid}, {state}".format(**row)
-                    for row in rows if service_of(row["replica"]) not in excused}
+                    for row in rows}
         old, new = described(before), described(after)
-        return [f"ended: {old[key]}" for key in old if key not in new] + [f"new: {new[key]}" for key in new if key not in old]
+        return ([f"ended: {old[key]}" for key in old if key not in new and service_of(key[0]) not in replaced] +
+                [f"new: {new[key]}" for key in new if key not in old and key[0] not in successors])
 
     def assert_same_replicas(self, before: list[dict[str, Any]], step: str) -> None:
         """The controllers' decisions come before the other events, since a report may cut the message short."""
