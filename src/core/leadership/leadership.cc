@@ -28,6 +28,11 @@ std::uint64_t Draw(NodeId id, std::uint64_t salt) {
   return CombineHash(CombineHash(kName, salt), id.Prefix64());
 }
 
+// Where many are overloaded, the cause is common, and each hand-over or offer would add to it.
+bool IsOverloadCommon(std::size_t strained, std::size_t members) {
+  return strained >= kManyStrained && strained * 4 >= members;
+}
+
 std::string Needs(const RoleRow& row, std::size_t members) {
   return Plural(members, "member") + (members == 1 ? " needs " : " need ") +
          Plural(row.demand(members), ToString(row.role));
@@ -88,18 +93,22 @@ Fitness Leadership::FitnessOf(const Look& look, const Member& member) const {
           .disk = claim.disk};
 }
 
-// A node announces that it keeps up only on demand, so that changing load causes no gossip.
+// A node announces that it keeps up only while that can move a role, so that changing load causes no gossip.
 void Leadership::UpdateOffers(Look& look) {
   bool wanted = false, quarantined = false;
+  std::size_t strained = 0;
   for (const Look::Present& who : look.present) {
     const RoleClaim& claim = ClaimOf(*who.member);
+    strained += claim.strained ? 1 : 0;
     if (claim.strained && (claim.controller || claim.standby || claim.monitor)) wanted = true;
     if (who.member->id == self_) quarantined = (who.unfit & kUnfitQuarantined) != 0;
     if (PrecedesRelease(who.member->meta->version, kFirstReleaseWithOffers)) look.uses_offers = false;
   }
-  own_.keeps_up = look.uses_offers && wanted && !quarantined && look.input.keeps_up;
-  const bool offered =
-      std::ranges::any_of(look.present, [&](const Look::Present& who) { return OffersRelief(*who.member); });
+  const bool is_common = IsOverloadCommon(strained, look.present.size());
+  own_.keeps_up = look.uses_offers && wanted && !is_common && !quarantined && look.input.keeps_up;
+  const bool offered = !is_common && std::ranges::any_of(look.present, [&](const Look::Present& who) {
+    return OffersRelief(*who.member);
+  });
   offers_count_at_ = offered ? std::min(offers_count_at_, look.now + kReliefOffersWait) : kNever;
   offers_count_ = look.now >= offers_count_at_;
 }
@@ -155,10 +164,9 @@ Leadership::Pool Leadership::PoolFor(const Look& look, const RoleRow& row) const
     }
     return ids;
   };
-  // Where many are overloaded, the cause is common, and each hand-over would add to it.
   const auto is_strained = [](const Candidate& candidate) { return (candidate.unfit & kUnfitStrained) != 0; };
   const auto strained = static_cast<std::size_t>(std::ranges::count_if(candidates, is_strained));
-  if (strained >= kManyStrained && strained * 4 >= candidates.size()) {
+  if (IsOverloadCommon(strained, candidates.size())) {
     for (Candidate& candidate : candidates) candidate.unfit &= ~kUnfitStrained;
   }
   Pool pool;

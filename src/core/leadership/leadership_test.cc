@@ -363,6 +363,28 @@ TEST(Leadership, ControlPassesOnceToTheBoxThatKeepsUpAndNotToABusyStandby) {
   }
 }
 
+// Boxes that share a host recover together, and gossip about that would overload them again.
+TEST(Leadership, WhereManyAreOverloadedTheirRecoveryChangesNoClaim) {
+  for (const std::size_t overloaded : {10U, 40U}) {
+    SCOPED_TRACE(overloaded);
+    Region r(40);
+    r.Settle();
+    const RegionView before = r.ViewOf(r.Controller());
+    r.strained = {before.controller};
+    for (int n = 1; r.strained.size() < overloaded; ++n) r.strained.insert(CandidateId(n));
+    r.SettleWithOffers();
+    r.recovering = r.strained;
+    r.recovering.erase(before.controller);
+    for (int round = 0; round < 5; ++round) EXPECT_FALSE(r.Round());
+    for (const auto& [id, outcome] : r.said) EXPECT_EQ(outcome.view, before);
+
+    r.strained = {before.controller};
+    r.recovering.clear();
+    r.SettleWithOffers();
+    EXPECT_NE(r.Controller(), before.controller) << "its overload is now its own";
+  }
+}
+
 TEST(Leadership, AnOverloadedStandbyStaysIfOnlyTheControllerKeepsUp) {
   for (const int size : {2, 3}) {
     Region r(size);
