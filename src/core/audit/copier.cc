@@ -101,4 +101,8 @@ bool AuditCopier::AwaitsCopy(const AuditSegment& segment) const {
   return under_way;
 }
 
+bool AuditCopier::IsFailing() const {
+  return std::ranges::any_of(holders_, [](const auto& entry) { return entry.second.failing; });
+}
+
 }  // namespace hs

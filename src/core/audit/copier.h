@@ -49,6 +49,8 @@ class AuditCopier {
   // Returns true if no other box is known to have the full segment yet, but one may have it shortly. That
   // requires a transfer in flight to a box whose transfers are not failing.
   bool AwaitsCopy(const AuditSegment& segment) const;
+  // Returns true if the last transfer to some holder has failed.
+  bool IsFailing() const;
 
  private:
   struct Holder {

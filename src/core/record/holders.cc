@@ -1,6 +1,7 @@
 #include "core/record/holders.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/hash.h"
@@ -13,6 +14,10 @@ namespace {
 constexpr std::size_t kBoxesSearched = 6;
 constexpr Duration kUnsettledFor = 2min;
 constexpr WallMs kWitnessedMs = 120'000;  // longer than it takes to notice a lost box or a full disk
+// A holder gets about 7 calls a second, until the pause reaches its limit.
+constexpr std::int64_t kMembersWithoutPause = 5;
+constexpr Duration kRoundPausePerMember = 200ms;
+constexpr Duration kRoundPauseMax = 30s;
 
 bool RecordsNow(const Member& member) {
   return member.state == MemberState::kAlive && member.meta->roles.disk == DiskFault::kNone &&
@@ -35,6 +40,11 @@ bool MayLackHolders(const MemberTable& members) {
     if (Records(member) && member.state < MemberState::kDead) ++(IsPresent(member.state) ? present : absent);
   }
   return absent > 0 && (absent >= kAuditHolders || absent > present);
+}
+
+bool IsUrgent(const Entry& entry) {
+  const auto* counts = std::get_if<SecondCounts>(&entry.body);
+  return HoldsOutput(entry.tier) || (counts != nullptr && counts->size() > counts->count(""));
 }
 
 bool Replicator::TakeListingDue(Time now, const MemberTable& members) {
@@ -60,7 +70,7 @@ void Replicator::NoteReceived(Time now) {
 
 void Replicator::OfferAll(const std::vector<AuditSegment>& segments) {
   offered_.clear();
-  copier_.Hold({});  // It forgets what the holders have, and asks them again.
+  is_relisted_ = true;
   OfferOwn(segments);
 }
 
@@ -68,9 +78,43 @@ void Replicator::OfferOwn(const std::vector<AuditSegment>& grown) {
   for (const AuditSegment& segment : grown) {
     if (segment.id == AsIntact(segment.id)) offered_[segment.id] = segment;
   }
-  std::vector<AuditSegment> all;
-  for (const auto& [id, segment] : offered_) all.push_back(segment);
-  copier_.Hold(std::move(all));
+  has_news_ = true;
+}
+
+void Replicator::NoteOwnEvent(const Event& event) {
+  if (event.kind == "member.leaving" || event.kind == "member.shutdown") is_ending_ = true;
+  if (event.kind == "member.staying") is_ending_ = false;
+}
+
+bool Replicator::TakeRoundDue(Time now, const MemberTable& members) {
+  const Member* self = members.Find(self_);
+  if (is_ending_ || self == nullptr || self->meta->roles.controller || !self->meta->roles.worker) return true;
+  if (now < round_at_) return std::ranges::contains(RankForAudit(members, kAuditHolders, Records), self_);
+  const std::int64_t present =
+      std::ranges::count_if(members, [](const auto& entry) { return IsPresent(entry.second.state); });
+  const Duration pause =
+      std::clamp<Duration>(kRoundPausePerMember * (present - kMembersWithoutPause), {}, kRoundPauseMax);
+  // Boxes that started together drift apart.
+  const auto percent = static_cast<std::int64_t>(50 + CombineHash(self_.Prefix64(), ++rounds_) % 51);
+  round_at_ = now + pause * percent / 100;
+  return true;
+}
+
+Replicator::Sends Replicator::StartCopies(Time now, const MemberTable& members) {
+  if (std::exchange(is_relisted_, false)) copier_.Hold({});  // It forgets what the holders have.
+  if (std::exchange(has_news_, false))
+    copier_.Hold(std::ranges::to<std::vector>(std::views::values(offered_)));
+  return copier_.Step(now, members);
+}
+
+Replicator::Sends Replicator::Retry(Time now, const MemberTable& members) {
+  return copier_.IsFailing() ? copier_.Step(now, members) : Sends{};
+}
+
+Replicator::Sends Replicator::Answered(Time now, const MemberTable& members, std::uint64_t number,
+                                       const std::optional<AuditReceipt>& receipt) {
+  copier_.Answered(now, number, receipt);
+  return copier_.Step(now, members);
 }
 
 std::vector<OrderedEvent> Witness::Step(WallMs now_ms, const MemberTable& members, NodeId self,

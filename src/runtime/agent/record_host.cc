@@ -30,8 +30,7 @@ std::vector<record::OutputLine> LastOutputOf(const std::filesystem::path& data_d
   return lines;
 }
 
-// Returns whether it added any.
-bool AddOutputOfFailures(const std::filesystem::path& data_dir, NodeId self,
+void AddOutputOfFailures(const std::filesystem::path& data_dir, NodeId self,
                          std::vector<record::Entry>& entries) {
   const std::size_t before = entries.size();
   for (std::size_t i = 0; i < before; ++i) {
@@ -40,7 +39,6 @@ bool AddOutputOfFailures(const std::filesystem::path& data_dir, NodeId self,
     auto lines = LastOutputOf(data_dir, *event);
     if (!lines.empty()) entries.push_back(record::OutputEntry(entries[i], std::move(lines)));
   }
-  return entries.size() > before;
 }
 
 }  // namespace
@@ -81,6 +79,7 @@ void RecordHost::ReportRestart(const std::vector<AuditSegment>& segments) {
 
 void RecordHost::AddOwnEvent(const Event& event) {
   recorder_.AddEvent({event, orders_.Next(event)});
+  replicator_.NoteOwnEvent(event);
   if (record::IsRoutine(event) || std::exchange(write_posted_, true)) return;
   OnLoop([this] {
     write_posted_ = false;
@@ -94,28 +93,36 @@ void RecordHost::Poll() {
   for (auto& event : witness_.Step(WallNow(), node.Members(), self_, [&node] { return node.Events(); }))
     recorder_.AddEvent(std::move(event));
   if (now >= trim_at_) Trim();
-  Write(recorder_.TakeDue(WallNow()), Copies::kAtOnce);
-  if (!replicator_.TakeListingDue(now, node.Members())) return SendCopies();
-  OnDisk([this] {
-    OnLoop([this, segments = writer_.List()] {
+  Write(recorder_.TakeDue(WallNow()));
+  const bool is_round = replicator_.TakeRoundDue(now, node.Members());
+  if (!is_round) {
+    Send(replicator_.Retry(now, node.Members()));
+  } else if (writes_waiting_ > 0) {
+    round_awaits_write_ = true;
+  } else {
+    StartCopies();
+  }
+  if (!replicator_.TakeListingDue(now, node.Members())) return;
+  OnDisk([this, is_round] {
+    OnLoop([this, is_round, segments = writer_.List()] {
       replicator_.OfferAll(segments);
-      SendCopies();
+      if (is_round) StartCopies();
     });
   });
 }
 
-void RecordHost::Write(std::vector<record::Entry> entries, Copies copies) {
+void RecordHost::Write(std::vector<record::Entry> entries) {
   if (entries.empty() || writes_waiting_ >= kRecordWritesWaitingMax) return;
   ++writes_waiting_;
-  OnDisk([this, copies, entries = std::move(entries)]() mutable {
-    // Other boxes hear of an event by gossip too, but only this one has a failed replica's output.
-    if (AddOutputOfFailures(folder_.path().parent_path(), self_, entries)) copies = Copies::kAtOnce;
+  OnDisk([this, entries = std::move(entries)]() mutable {
+    AddOutputOfFailures(folder_.path().parent_path(), self_, entries);
+    const bool is_urgent = std::ranges::any_of(entries, record::IsUrgent);
     const auto grown = writer_.Append(entries);
-    OnLoop([this, copies, grown, failure = writer_.failure()] {
+    OnLoop([this, is_urgent, grown, failure = writer_.failure()] {
       if (!std::exchange(write_fails_, !failure.empty()) && write_fails_)
         Log("events and metrics cannot be written to disk, so some are lost: {}", failure);
       replicator_.OfferOwn(grown);
-      if (copies == Copies::kAtOnce) SendCopies();
+      if (std::exchange(round_awaits_write_, false) || is_urgent || replicator_.is_ending()) StartCopies();
       if (--writes_waiting_ == 0) Write(recorder_.TakeDue(WallNow()));
     });
     writer_.Sync();
@@ -137,11 +144,13 @@ void RecordHost::Trim() {
   });
 }
 
-void RecordHost::SendCopies() {
-  for (AuditCopier::Send& due : replicator_.copier().Step(ReadClocks().mono, box_.node().Members())) {
+void RecordHost::StartCopies() { Send(replicator_.StartCopies(ReadClocks().mono, box_.node().Members())); }
+
+void RecordHost::Send(record::Replicator::Sends sends) {
+  for (AuditCopier::Send& due : sends) {
     const auto answered = [this, number = due.number](const std::string& receipt) {
-      replicator_.copier().Answered(ReadClocks().mono, number, DecodeAuditReceipt(receipt));
-      SendCopies();
+      Send(replicator_.Answered(ReadClocks().mono, box_.node().Members(), number,
+                                DecodeAuditReceipt(receipt)));
     };
     OnDisk([this, answered, send = std::move(due)]() mutable {
       std::string body = folder_.ReadBytes(send.pieces) ? EncodeAuditPieces(send.pieces) : "";

@@ -24,17 +24,15 @@ class RecordHost {
   void Poll();
 
  private:
-  // Each copy costs a TLS handshake, and events come in bursts just when the boxes need their processors to heal.
-  enum class Copies : std::uint8_t { kAtOnce, kAtNextPoll };
-
   void OnDisk(std::function<void()> work);
   void OnLoop(std::function<void()> work);
   WallMs WallNow() const { return box_.node().MedianWall(ReadClocks()); }
   void Report(const std::string& kind, const std::string& cause, Reason reason = {});
   void ReportRestart(const std::vector<AuditSegment>& segments);
-  void Write(std::vector<record::Entry> entries, Copies copies = Copies::kAtNextPoll);
+  void Write(std::vector<record::Entry> entries);
   void Trim();
-  void SendCopies();
+  void StartCopies();
+  void Send(record::Replicator::Sends sends);
 
   BoxDriver& box_;
   Transport& transport_;
@@ -46,6 +44,7 @@ class RecordHost {
   record::EventOrder orders_;
   bool write_posted_ = false;
   std::size_t writes_waiting_ = 0;
+  bool round_awaits_write_ = false;
   bool write_fails_ = false;
   Time trim_at_{};
   Time shortage_report_at_{};

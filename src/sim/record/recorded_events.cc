@@ -37,6 +37,7 @@ void RecordedEvents::OnOutput(Time now, const Host& host, const Output& output) 
   if (now >= writes_until_ || host.disk_full || host.index >= boxes_.size()) return;
   const Event& event = emitted->event;
   BoxRecord& box = RecordOf(host.index);
+  box.replicator->NoteOwnEvent(event);
   std::string& file = box.files[box.own];
   file +=
       record::EncodeFrame({record::Tier::kNotable, {event.at_ms, event.at_ms}, record::OrderedEvent{event}});
@@ -48,18 +49,18 @@ void RecordedEvents::Pulse() {
   if (finished_) return;
   for (const HostIndex index : Living()) {
     BoxRecord& box = RecordOf(index);
-    if (box.replicator->TakeListingDue(world_.now(), world_.host(index).node->Members()))
-      box.replicator->OfferAll(box.List());
-    Send(index);
+    const MemberTable& members = world_.host(index).node->Members();
+    if (box.replicator->TakeListingDue(world_.now(), members)) box.replicator->OfferAll(box.List());
+    const bool is_round = box.replicator->TakeRoundDue(world_.now(), members);
+    Send(index, is_round ? box.replicator->StartCopies(world_.now(), members)
+                         : box.replicator->Retry(world_.now(), members));
   }
   world_.At(world_.now() + 1s, [this] { Pulse(); });
 }
 
-void RecordedEvents::Send(HostIndex index) {
-  if (!world_.host(index).Thinking()) return;
+void RecordedEvents::Send(HostIndex index, record::Replicator::Sends sends) {
   BoxRecord& box = RecordOf(index);
-  for (AuditCopier::Send& send :
-       box.replicator->copier().Step(world_.now(), world_.host(index).node->Members())) {
+  for (AuditCopier::Send& send : sends) {
     for (AuditPiece& piece : send.pieces)
       piece.bytes = box.files.at(piece.segment.id).substr(piece.offset, piece.length);
     world_.At(world_.now() + prng_.Between(1ms, 300ms),
@@ -69,6 +70,10 @@ void RecordedEvents::Send(HostIndex index) {
 
 void RecordedEvents::Deliver(HostIndex from, std::uint32_t life, const AuditCopier::Send& send) {
   if (finished_ || world_.host(from).life != life) return;
+  if (!world_.host(from).Thinking()) {
+    world_.At(world_.now() + 1s, [this, from, life, send] { Deliver(from, life, send); });
+    return;
+  }
   std::optional<AuditReceipt> receipt;
   for (HostIndex to = 0; to < boxes_.size(); ++to) {
     if (world_.host(to).disk.node != send.to || world_.host(to).disk_full || !world_.Answers(from, to))
@@ -80,8 +85,8 @@ void RecordedEvents::Deliver(HostIndex from, std::uint32_t life, const AuditCopi
     const bool answer_lost = world_.now() < writes_until_ && prng_.Chance(0.1);
     if (!answer_lost) receipt = intake.receipt;
   }
-  RecordOf(from).replicator->copier().Answered(world_.now(), send.number, receipt);
-  Send(from);
+  const MemberTable& members = world_.host(from).node->Members();
+  Send(from, RecordOf(from).replicator->Answered(world_.now(), members, send.number, receipt));
 }
 
 std::vector<HostIndex> RecordedEvents::Living() const {

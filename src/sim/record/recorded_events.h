@@ -39,7 +39,7 @@ class RecordedEvents : public Watcher {
   // Follows the restarts and the lost disks of the box.
   BoxRecord& RecordOf(HostIndex index);
   void Pulse();
-  void Send(HostIndex index);
+  void Send(HostIndex index, record::Replicator::Sends sends);
   void Deliver(HostIndex from, std::uint32_t life, const AuditCopier::Send& send);
   std::vector<HostIndex> Living() const;
   std::map<SegmentId, std::size_t> LongestCopies();
