@@ -15,13 +15,18 @@ constexpr Duration kCallsOutlastSilence = kCallsOutlastBox - 10s;
 constexpr Duration kCallsOutlastAbsence = 2min;
 
 // Returns null unless exactly one replica runs or starts, and that replica gets the service's calls.
+// The table still lists the replicas of lost boxes, which get no calls and do not count.
 const DoorReplica* FindOnlyServingReplica(const DoorService& service) {
-  if (service.servers.size() != 1) return nullptr;
-  if (service.servers[0].state != ServerState::kReady || service.servers[0].weight != 1) return nullptr;
-  const auto is_active = [](const DoorReplica& one) { return one.address.use != AddressUse::kRests; };
+  const auto is_up = [](const DoorServer& one) { return one.state != ServerState::kDown; };
+  if (std::ranges::count_if(service.servers, is_up) != 1) return nullptr;
+  const DoorServer& server = *std::ranges::find_if(service.servers, is_up);
+  if (server.state != ServerState::kReady || server.weight != 1) return nullptr;
+  const auto is_active = [](const DoorReplica& one) {
+    return one.reachable && one.address.use != AddressUse::kRests;
+  };
   if (std::ranges::count_if(service.replicas, is_active) != 1) return nullptr;
   const DoorReplica& only = *std::ranges::find_if(service.replicas, is_active);
-  return only.reachable && only.address.use == AddressUse::kServes ? &only : nullptr;
+  return only.address.use == AddressUse::kServes ? &only : nullptr;
 }
 
 bool IsBoxDownFor(const DoorService* service, NodeId box) {

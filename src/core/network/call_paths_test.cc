@@ -46,8 +46,15 @@ class CallPaths : public testing::Test {
 TEST_F(CallPaths, TheProxyCarriesWhatNeedsAChoiceOrIsNotProven) {
   using enum ProxyReason;
   const auto add = [&](AddressUse use) { db().replicas.push_back({Box(3), {kDb + 1, use}}); };
+  const auto add_lost = [&](ServerState state) {
+    db().servers.insert(db().servers.begin(), {.name = Box(3).Hex(), .tls = true});
+    db().servers[0].state = state;
+    db().replicas.insert(db().replicas.begin(), {Box(3), {kDb + 1}, false});
+  };
   const std::vector<std::tuple<const char*, std::function<void()>, ProxyReason>> rows = {
       {"one replica", [] {}, kNone},
+      {"its predecessor's box is lost", [&] { add_lost(ServerState::kDown); }, kNone},
+      {"calls still wait for that box", [&] { add_lost(ServerState::kDrain); }, kNotOneReplica},
       {"its predecessor has stopped", [&] { add(AddressUse::kRests); }, kNone},
       {"a new version starts", [&] { add(AddressUse::kStarts); }, kNotOneReplica},
       {"two replicas on one box", [&] { db().servers[0].weight = 2; }, kNotOneReplica},
