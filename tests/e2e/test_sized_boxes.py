@@ -131,6 +131,18 @@ class Placement(SizedCase):
     def test_they_also_run_when_deployed_at_once(self):
         self.six_stacks("--no-wait")
 
+    def test_replicas_that_wait_for_memory_do_not_start_when_the_agent_restarts(self):
+        site = self.start(700)
+        self.establish(self.service("db", 300, volume=True), self.service("web", 150))
+        self.cluster.cli("scale", "web=5", check=False)
+        self.wait(lambda: len(self.cluster.healthy(None)) == 3, "the second replica runs")
+        self.wait_short("web")
+        before = site.running()
+        for _ in range(3):  # The first measurement comes at any time in the agent's first second.
+            restart_agent(self.nodes[0])
+            self.wait_short("web")
+            self.assert_undisturbed(before, starts=3)
+
     @long_only
     def test_work_leaves_a_tight_box_until_it_is_no_longer_tight(self):
         site = self.start(900, 900)

@@ -353,6 +353,53 @@ TEST(PlaceByUse, WorkMovesOnlyOffATightBoxAndOnlyForAGain) {
   }
 }
 
+// Two replicas of `web` run on box 1, and three wait for memory.
+void RunShortOfMemory(SizedWorld& w) {
+  w.RunOn(1, w.Spec("db", "1"), 300);
+  w.RunOn(1, w.Spec("web", "1"), 150);
+  w.Deploy(w.Spec("web", "1"), 150, 5);
+  w.Run();
+  EXPECT_EQ(w.On(1), 2);
+}
+
+TEST(PlaceByUse, NothingStartsBeforeARestartedAgentHasMeasuredItsBox) {
+  SizedWorld w({700});
+  RunShortOfMemory(w);
+  ServiceSpec global = w.Spec("logs", "1");
+  global.global = true;
+  DesiredService& logs = w.Deploy(global, 200);
+  logs.use = {.peak = {0, 200 << 20}, .usual_bytes = 200 << 20, .version = logs.hash};
+  w.members[Box(1)].alive_since = w.now;
+  w.reports[Box(1)].use = {};
+  w.Run();
+  EXPECT_EQ(w.On(1), 2);
+  EXPECT_EQ(w.On(1, "logs"), 0);
+  EXPECT_EQ(w.overfull_rounds, 0);
+}
+
+TEST(PlaceByUse, ABoxWithoutAReportIsNotTakenForEmpty) {
+  SizedWorld w({700});
+  RunShortOfMemory(w);
+  w.Join(700);
+  w.reports.erase(Box(2));
+  w.Plan();
+  EXPECT_EQ(w.Decided("plan.start"), 0);
+  EXPECT_EQ(w.draft.look_again_at, w.now + w.tunables.start_patience);
+  w.reports[Box(2)];
+  w.Measure();
+  w.Plan();
+  EXPECT_EQ(w.Decided("plan.start"), 3);
+}
+
+TEST(PlaceByUse, ABoxThatNeverMeasuresGetsWorkAfterAWhile) {
+  SizedWorld w({700});
+  RunShortOfMemory(w);
+  w.AddBox(2);
+  w.now += w.tunables.start_patience;
+  w.Plan();
+  EXPECT_EQ(w.Decided("plan.start"), 3);
+}
+
 TEST(PlaceByUse, DrawnClustersSettleWithoutOverfillingABox) {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(seed);

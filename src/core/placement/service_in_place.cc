@@ -205,7 +205,7 @@ void ServicePlan::DecideOnEach() {
   std::vector<BoxIndex> full;
   for (BoxIndex box = 0; box < fleet_.size(); ++box) {
     // A box that has just come back may still run one.
-    if (!lacks(box) || !HasReported(fleet_.MemberOf(box).id)) continue;
+    if (!lacks(box) || !HasReported(fleet_.MemberOf(box).id) || AwaitsMeasureOf(box)) continue;
     if (is_full(box)) {
       if (!FreeMemory({box}, Urgency::kNeededHere, true)) full.push_back(box);
       continue;

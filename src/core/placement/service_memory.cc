@@ -38,6 +38,19 @@ bool ServicePlan::AwaitsFirstMeasure() const {
          });
 }
 
+// Returns whether a start on `box` waits, and says so in the plan. A box looks emptier than it is until it has
+// reported its use. An agent of an older release never does, so the wait is bounded.
+bool ServicePlan::AwaitsMeasureOf(BoxIndex box) {
+  const Member& member = fleet_.MemberOf(box);
+  const Time until = member.alive_since + input_.tunables.start_patience;
+  const bool has_size =
+      service_->use.peak.memory_bytes > 0 || fleet_.FootprintOf(service_->spec.name).IsMeasured();
+  if (input_.foreseen || !has_size || fleet_.RoomOf(box).is_measured() || input_.now >= until) return false;
+  Await("waits until " + BoxName(member) + " has reported its free memory");
+  draft_.look_again_at = std::min(draft_.look_again_at, until);
+  return true;
+}
+
 // Other services must not take the memory that this one is about to get, or has left for a moment.
 void ServicePlan::KeepClaimedMemory(const DesiredService& service, const ServicePieces& found) {
   Outline& outline = outlines_.at(service.spec.name);

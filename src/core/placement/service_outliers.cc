@@ -42,7 +42,7 @@ void ServicePlan::ReplaceSick() {
   preferred.constraints.push_back({"node.id", member.id.Hex(), !again});
   BoxIndex box = fleet_.Place(preferred, spread_);
   if (box == kNoBox) box = fleet_.Place(anywhere, spread_);
-  if (box == kNoBox) return;
+  if (box == kNoBox || AwaitsMeasureOf(box)) return;
   Assignment assignment{.service = spec.name, .spec = service_->hash, .replaces = sick->id};
   assignment.cause = "it replaces " + ReplicaName(spec.name, sick->id) +
                      ", which kept failing or stayed slow: " + EvidenceText(sick->status->outlier);

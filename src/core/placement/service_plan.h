@@ -204,6 +204,7 @@ class ServicePlan {
   // service_memory.cc: replicas that do not fit into memory
   Urgency UrgencyOfNext(std::uint32_t present) const;
   bool AwaitsFirstMeasure() const;
+  bool AwaitsMeasureOf(BoxIndex box);
   void KeepClaimedMemory(const DesiredService& service, const ServicePieces& found);
   std::vector<Yielder> YieldersOn(BoxIndex box, Urgency urgency) const;
   std::optional<std::vector<Yielder>> NeededYieldersOn(BoxIndex box, Urgency urgency,

@@ -117,6 +117,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     if (is_attempt) box = roomiest;
     if (box == kNoBox && fleet_.Candidates(place).empty()) box = ClosedBoxOfData(place, is_first);
     if (box == kNoBox) return ReportShortage(place, count, urgency);
+    if (AwaitsMeasureOf(box)) return;
     Assignment assignment{
         .replica = {}, .service = spec.name, .spec = hash, .stop_survivor = {}, .cause = {}};
     const auto crowding = fleet_.Crowding(spread_, box);
