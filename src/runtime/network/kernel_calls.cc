@@ -163,7 +163,8 @@ void KernelCalls::ChoosePaths(const CallScene& scene) {
       path += "the route to the container cannot be added";
     } else {
       path = "kernel";
-      meter_.SetServer(service->first, service->second->servers.front());
+      meter_.SetServer(service->first,
+                       *std::ranges::find(service->second->servers, ServerState::kReady, &DoorServer::state));
       wanted.pairs.emplace(from, to);
       wanted.targets.emplace(to, AddressOf(target.address));
     }
