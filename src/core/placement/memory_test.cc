@@ -369,7 +369,6 @@ TEST(PlaceByUse, NothingStartsBeforeARestartedAgentHasMeasuredItsBox) {
   global.global = true;
   DesiredService& logs = w.Deploy(global, 200);
   logs.use = {.peak = {0, 200 << 20}, .usual_bytes = 200 << 20, .version = logs.hash};
-  w.members[Box(1)].alive_since = w.now;
   w.reports[Box(1)].use = {};
   w.Run();
   EXPECT_EQ(w.On(1), 2);
@@ -395,7 +394,18 @@ TEST(PlaceByUse, ABoxThatNeverMeasuresGetsWorkAfterAWhile) {
   SizedWorld w({700});
   RunShortOfMemory(w);
   w.AddBox(2);
+  w.Plan();
   w.now += w.tunables.start_patience;
+  w.Plan();
+  EXPECT_EQ(w.Decided("plan.start"), 3);
+}
+
+TEST(PlaceByUse, ANewControllerDoesNotWaitForThatBoxAgain) {
+  SizedWorld w({700});
+  RunShortOfMemory(w);
+  w.AddBox(2);
+  w.now += w.tunables.start_patience;
+  w.draft = {};
   w.Plan();
   EXPECT_EQ(w.Decided("plan.start"), 3);
 }

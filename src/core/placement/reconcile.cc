@@ -86,6 +86,20 @@ void ChargeReturningReplicas(const ReconcileInput& input, const Inventory& inven
   }
 }
 
+// An agent can restart so quickly that its box is never missed. Only its report then shows the restart.
+std::map<NodeId, Time> FindUnmeasuredBoxes(const ReconcileInput& input, const Fleet& fleet) {
+  std::map<NodeId, Time> unmeasured;
+  for (BoxIndex box = 0; box < fleet.size(); ++box) {
+    if (fleet.RoomOf(box).is_measured()) continue;
+    const Member& member = fleet.MemberOf(box);
+    Time since = member.alive_since;
+    if (const auto& before = input.memory.unmeasured_since)
+      since = std::max(since, before->contains(member.id) ? before->at(member.id) : input.now);
+    unmeasured.emplace(member.id, since);
+  }
+  return unmeasured;
+}
+
 }  // namespace
 
 std::map<std::string, std::uint32_t> CountStaying(const ReconcileInput& input) {
@@ -108,6 +122,7 @@ PlanDraft Reconcile(const ReconcileInput& input, Prng& prng) {
   PlanDraft draft;
   Fleet fleet(input.now, input.members, input.drained);
   fleet.Measure(input.services, input.reports);
+  draft.memory.unmeasured_since = FindUnmeasuredBoxes(input, fleet);
   Inventory inventory = TakeInventory(input, fleet);
   InheritFootprints(input, inventory, fleet);
   ChargeReturningReplicas(input, inventory, fleet);

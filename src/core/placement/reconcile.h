@@ -29,6 +29,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -69,6 +70,8 @@ struct MemoryPlan {
     Duration pause;
   };
   std::map<std::string, Retry> retries;
+  // Since when each box whose use is unknown has been so. Not set before a controller's first plan.
+  std::optional<std::map<NodeId, Time>> unmeasured_since;
 };
 
 struct ReconcileInput {

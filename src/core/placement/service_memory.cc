@@ -42,10 +42,11 @@ bool ServicePlan::AwaitsFirstMeasure() const {
 // reported its use. An agent of an older release never does, so the wait is bounded.
 bool ServicePlan::AwaitsMeasureOf(BoxIndex box) {
   const Member& member = fleet_.MemberOf(box);
-  const Time until = member.alive_since + input_.tunables.start_patience;
   const bool has_size =
       service_->use.peak.memory_bytes > 0 || fleet_.FootprintOf(service_->spec.name).IsMeasured();
-  if (input_.foreseen || !has_size || fleet_.RoomOf(box).is_measured() || input_.now >= until) return false;
+  if (input_.foreseen || !has_size || fleet_.RoomOf(box).is_measured()) return false;
+  const Time until = draft_.memory.unmeasured_since->at(member.id) + input_.tunables.start_patience;
+  if (input_.now >= until) return false;
   Await("waits until " + BoxName(member) + " has reported its free memory");
   draft_.look_again_at = std::min(draft_.look_again_at, until);
   return true;

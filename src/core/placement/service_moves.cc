@@ -180,6 +180,7 @@ void ServicePlan::BeginMove() {
           " waits, because replica moves are rate-limited");
     return;
   }
+  if (AwaitsMeasureOf(move->to)) return;
   // The newest of that box: the others have served for longer. Not one that another's stop still waits for.
   const Piece* moved = nullptr;
   std::set<ReplicaId> survivors;

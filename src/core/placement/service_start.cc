@@ -113,6 +113,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     const BoxIndex roomiest = box == kNoBox && is_first && found_->unattended == 0
                                   ? fleet_.Place(place, spread_, std::nullopt)
                                   : kNoBox;
+    if (roomiest != kNoBox && AwaitsMeasureOf(roomiest)) return;
     const bool is_attempt = roomiest != kNoBox && (!work.is_confirmed || IsRetryDue());
     if (is_attempt) box = roomiest;
     if (box == kNoBox && fleet_.Candidates(place).empty()) box = ClosedBoxOfData(place, is_first);
