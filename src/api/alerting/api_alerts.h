@@ -7,6 +7,6 @@
 
 namespace hs {
 
-inline constexpr AlertSource kApiAlerts{FindAlerts, ToldOf, PackTold, FailingOf, PackFailing};
+inline constexpr AlertSource kApiAlerts{FindAlerts, StoredAlertsOf, PackTold, FailingOf, PackFailing};
 
 }  // namespace hs

@@ -110,6 +110,15 @@ TEST_F(NotifyApi, SentAlertsAreReadBackAlsoFromAnOlderRelease) {
   EXPECT_EQ(ToldOf(view_), (std::vector<ToldAlert>{{"k", "t", 5}}));
 }
 
+TEST_F(NotifyApi, AnOwedResolutionIsReadBackButIsNoOpenAlert) {
+  const std::vector<ToldAlert> stored{
+      {.key = "open", .recipients = {"a"}, .owed = {"b"}},
+      {.key = "over", .recipients = {"a", "b"}, .owed = {"b"}, .ended_ms = 7}};
+  Apply({SentAlertsNote().Key(), {}, PackTold(stored)});
+  EXPECT_EQ(StoredAlertsOf(view_), stored);
+  EXPECT_EQ(ToldOf(view_), std::vector{stored.front()});
+}
+
 TEST_F(NotifyApi, ASilenceIsStoredUnderTheClustersNameForItsSubject) {
   Apply({VolumeKey("shop_data"), {}, VolumeDoc{"shop_data", TestNode(1)}});
   view_.services[1].spec.http = HttpRoute{"shop.example"};

@@ -32,15 +32,16 @@ std::string WordIn(const json::value& entry, const char* key) {
   return word == nullptr || !word->is_string() ? "" : Text(word->get_string());
 }
 
-WallMs TimeIn(const json::value& entry) {
+std::optional<WallMs> TimeIn(const json::value& entry, const char* key) {
   const auto* object = entry.if_object();
-  const auto* time = object == nullptr ? nullptr : object->if_contains("since_ms");
-  return time == nullptr || !time->is_int64() ? 0 : time->get_int64();
+  const auto* time = object == nullptr ? nullptr : object->if_contains(key);
+  if (time == nullptr || !time->is_int64()) return std::nullopt;
+  return time->get_int64();
 }
 
-std::vector<std::string> RecipientsIn(const json::value& entry) {
+std::vector<std::string> NamesIn(const json::value& entry, const char* key) {
   const auto* object = entry.if_object();
-  const auto* list = object == nullptr ? nullptr : object->if_contains("recipients");
+  const auto* list = object == nullptr ? nullptr : object->if_contains(key);
   std::vector<std::string> names;
   if (list == nullptr || !list->is_array()) return names;
   for (const json::value& name : list->get_array()) {
@@ -203,13 +204,20 @@ Result<NotifyUrl> ReadNotifyUrl(std::string_view url, std::string_view kind) {
   return read;
 }
 
-std::vector<ToldAlert> ToldOf(const NodeView& view) {
+std::vector<ToldAlert> StoredAlertsOf(const NodeView& view) {
   std::vector<ToldAlert> told;
   for (const json::value& entry : ListIn(view, SentAlertsNote())) {
-    told.push_back({WordIn(entry, "key"), WordIn(entry, "title"), TimeIn(entry),
+    told.push_back({WordIn(entry, "key"), WordIn(entry, "title"), TimeIn(entry, "since_ms").value_or(0),
                     SeverityNamed(WordIn(entry, "severity")).value_or(Severity::kWarning),
-                    WordIn(entry, "type"), WordIn(entry, "subject"), RecipientsIn(entry)});
+                    WordIn(entry, "type"), WordIn(entry, "subject"), NamesIn(entry, "recipients"),
+                    NamesIn(entry, "owed"), TimeIn(entry, "ended_ms")});
   }
+  return told;
+}
+
+std::vector<ToldAlert> ToldOf(const NodeView& view) {
+  std::vector<ToldAlert> told = StoredAlertsOf(view);
+  std::erase_if(told, [](const ToldAlert& alert) { return alert.ended_ms.has_value(); });
   return told;
 }
 
@@ -222,7 +230,9 @@ SecretDoc PackTold(const std::vector<ToldAlert>& told) {
                                 {"severity", ToString(alert.severity)},
                                 {"type", SafeText(alert.type)},
                                 {"subject", SafeText(alert.subject)},
-                                {"recipients", SafeTexts(alert.recipients)}});
+                                {"recipients", SafeTexts(alert.recipients)},
+                                {"owed", SafeTexts(alert.owed)}});
+    if (alert.ended_ms) list.back().get_object()["ended_ms"] = *alert.ended_ms;
   }
   return SentAlertsNote().Body({json::serialize(list)});
 }
@@ -230,7 +240,8 @@ SecretDoc PackTold(const std::vector<ToldAlert>& told) {
 std::vector<FailingAddress> FailingOf(const NodeView& view) {
   std::vector<FailingAddress> failing;
   for (const json::value& entry : ListIn(view, FailingAddressesNote()))
-    failing.push_back({WordIn(entry, "address"), WordIn(entry, "error"), TimeIn(entry)});
+    failing.push_back(
+        {WordIn(entry, "address"), WordIn(entry, "error"), TimeIn(entry, "since_ms").value_or(0)});
   return failing;
 }
 

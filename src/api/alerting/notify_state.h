@@ -46,6 +46,8 @@ MailRoute ReadMailRoute(std::string_view url);
 
 // Those told of and not ended yet.
 std::vector<ToldAlert> ToldOf(const NodeView& view);
+// Also has the ended alerts whose resolution an address still lacks.
+std::vector<ToldAlert> StoredAlertsOf(const NodeView& view);
 SecretDoc PackTold(const std::vector<ToldAlert>& told);
 
 std::vector<FailingAddress> FailingOf(const NodeView& view);

@@ -31,6 +31,15 @@ bool ReceivesMessage(const AlertDestination& destination, const AlertMessage& me
   return IsOfOlderRelease(alert) || std::ranges::count(alert.recipients, destination.address.name) > 0;
 }
 
+std::vector<std::string> ReceiversOf(const AlertMessage& message,
+                                     const std::vector<AlertDestination>& destinations) {
+  std::vector<std::string> names;
+  for (const AlertDestination& destination : destinations) {
+    if (ReceivesMessage(destination, message)) names.push_back(destination.address.name);
+  }
+  return names;
+}
+
 bool IsMutedMessage(const AlertMessage& message, const std::vector<Alert>& alerts) {
   const auto alert = std::ranges::find(alerts, message.alert.key, &Alert::key);
   return !IsResolution(message) && alert != alerts.end() && alert->is_silenced;
@@ -48,7 +57,28 @@ std::vector<AlertCall> AlertOutbox::Step(Time now, WallMs wall_ms,
     return !queued.under_way && (is_removed || IsOutdated(queued.call, due));
   });
   for (const AlertMessage& message : due) Queue(message, destinations);
+  for (ToldAlert& sent : sent_) {
+    if (const auto alert = std::ranges::find(alerts, sent.key, &Alert::key); alert != alerts.end())
+      QueueOwed({AlertMessage::Kind::kBegun, sent, alert->cause, alert->advice, wall_ms, alert->hurts}, sent,
+                destinations);
+  }
+  for (ToldAlert& ended : ended_)
+    QueueOwed({AlertMessage::Kind::kEnded, ended, {}, {}, ended.ended_ms.value_or(wall_ms)}, ended,
+              destinations);
+  std::erase_if(ended_, [](const ToldAlert& ended) { return ended.owed.empty(); });
   return StartCalls(now, alerts);
+}
+
+std::vector<ToldAlert> AlertOutbox::ToStore() const {
+  std::vector<ToldAlert> stored = sent_;
+  stored.append_range(ended_);
+  return stored;
+}
+
+void AlertOutbox::RestoreSent(const std::vector<ToldAlert>& stored) {
+  sent_.clear();
+  ended_.clear();
+  for (const ToldAlert& alert : stored) (alert.ended_ms ? ended_ : sent_).push_back(alert);
 }
 
 const ToldAlert* AlertOutbox::FindSent(const std::string& key) const {
@@ -121,17 +151,32 @@ void AlertOutbox::Queue(const AlertMessage& message, const std::vector<AlertDest
     return queued.under_way && queued.call.message.alert.key == key && !IsResolution(queued.call.message);
   };
   if (IsResolution(message) && std::ranges::any_of(queue_, is_announcing)) return;
+  AlertMessage addressed = message;
+  addressed.alert.owed = ReceiversOf(message, destinations);
+  QueueCalls(addressed, destinations);
+  if (IsResolution(message) && addressed.alert.owed.empty()) std::erase(sent_, message.alert);
+}
+
+// Queues the calls that a former leader has left. Nothing is owed to an address that has been removed.
+void AlertOutbox::QueueOwed(AlertMessage message, ToldAlert& entry,
+                            const std::vector<AlertDestination>& destinations) {
+  const std::vector<std::string> receivers = ReceiversOf(message, destinations);
+  std::erase_if(entry.owed, [&](const std::string& name) { return !std::ranges::contains(receivers, name); });
+  message.alert.owed = entry.owed;
+  QueueCalls(message, destinations);
+}
+
+// Each address to which the message is owed gets one call.
+void AlertOutbox::QueueCalls(const AlertMessage& message, const std::vector<AlertDestination>& destinations) {
   const std::string id = IdOfMessage(message);
-  bool has_recipient = false;
   for (const AlertDestination& destination : destinations) {
-    if (!ReceivesMessage(destination, message)) continue;
-    has_recipient = true;
+    const std::string& name = destination.address.name;
     const auto is_same = [&](const QueuedCall& queued) {
-      return queued.call.id == id && queued.call.address.name == destination.address.name;
+      return queued.call.id == id && queued.call.address.name == name;
     };
-    if (std::ranges::none_of(queue_, is_same)) queue_.push_back({.call = {id, destination.address, message}});
+    if (std::ranges::contains(message.alert.owed, name) && std::ranges::none_of(queue_, is_same))
+      queue_.push_back({.call = {id, destination.address, message}});
   }
-  if (IsResolution(message) && !has_recipient) std::erase(sent_, message.alert);
 }
 
 std::vector<AlertCall> AlertOutbox::StartCalls(Time now, const std::vector<Alert>& alerts) {
@@ -158,22 +203,35 @@ void AlertOutbox::RecordResult(Time now, const std::string& id, const std::strin
   queued->under_way = false;
   // Calls start only in a Step. Without the lead of 1 s, a pause of one round would last two.
   queued->next = now - 1s + BackoffDelay(kAlertRetryFirst, kAlertRetryMax, queued->tries);
-  if (accepted || ++queued->tries >= kAlertTriesMax) queue_.erase(queued);
+  if (!accepted && ++queued->tries < kAlertTriesMax) return;
+  EndDebt(queued->call);
+  queue_.erase(queued);
+}
+
+void AlertOutbox::EndDebt(const AlertCall& call) {
+  std::vector<ToldAlert>& entries = IsResolution(call.message) ? ended_ : sent_;
+  const auto entry = std::ranges::find(entries, call.message.alert.key, &ToldAlert::key);
+  if (entry == entries.end() || call.message.alert.severity < entry->severity) return;
+  std::erase(entry->owed, call.address.name);
+  if (entry->ended_ms && entry->owed.empty()) entries.erase(entry);
 }
 
 void AlertOutbox::RecordDelivery(const AlertCall& call) {
   const ToldAlert& alert = call.message.alert;
   auto sent = std::ranges::find(sent_, alert.key, &ToldAlert::key);
   if (IsResolution(call.message)) {
-    if (sent != sent_.end()) sent_.erase(sent);
+    if (sent == sent_.end()) return;
+    sent_.erase(sent);
+    ended_.emplace_back(alert).ended_ms = call.message.at_ms;
     return;
   }
+  std::erase_if(ended_, [&](const ToldAlert& ended) { return ended.key == alert.key; });
   if (sent == sent_.end()) {
     sent = sent_.insert(sent, alert);
   } else if (alert.severity > sent->severity) {
     // The resolution reports the whole duration, so the entry keeps its start.
-    *sent = {alert.key,  alert.title,   sent->since_ms,  alert.severity,
-             alert.type, alert.subject, sent->recipients};
+    *sent = {alert.key,  alert.title,   sent->since_ms,   alert.severity,
+             alert.type, alert.subject, sent->recipients, alert.owed};
   }
   if (std::ranges::count(sent->recipients, call.address.name) == 0)
     sent->recipients.push_back(call.address.name);

@@ -9,8 +9,10 @@
 //  4. A sent alert is sent again once it has had a higher severity for a minute, or for Alert::patience if
 //     that is shorter. A falling severity sends nothing, and counts as the sent one after ten minutes.
 //  5. No call announces a problem while it is silenced. A silence does not affect resolutions.
+//  6. A message that one destination has accepted is owed to the others, also by the next leader. The debt
+//     ends with a later message about the problem, or after about an hour of failed calls by one leader.
 //
-// The caller stores sent() where the next leader finds it.
+// The caller stores ToStore() where the next leader finds it.
 #pragma once
 
 #include <map>
@@ -50,7 +52,9 @@ class AlertOutbox {
   const std::vector<ToldAlert>& sent() const { return sent_; }
   // The same, without those whose resolution is due. A failing destination can hold that back for ever.
   std::vector<ToldAlert> Unresolved() const;
-  void RestoreSent(std::vector<ToldAlert> sent) { sent_ = std::move(sent); }
+  // sent(), and the resolved alerts whose resolution is still owed.
+  std::vector<ToldAlert> ToStore() const;
+  void RestoreSent(const std::vector<ToldAlert>& stored);
 
  private:
   struct QueuedCall {
@@ -72,12 +76,16 @@ class AlertOutbox {
   void RecordFalls(Time now, const std::vector<Alert>& alerts, std::map<std::string, Time>& lower_since);
   bool IsOutdated(const AlertCall& call, const std::vector<AlertMessage>& due) const;
   void Queue(const AlertMessage& message, const std::vector<AlertDestination>& destinations);
+  void QueueOwed(AlertMessage message, ToldAlert& entry, const std::vector<AlertDestination>& destinations);
+  void QueueCalls(const AlertMessage& message, const std::vector<AlertDestination>& destinations);
   std::vector<AlertCall> StartCalls(Time now, const std::vector<Alert>& alerts);
   void RecordDelivery(const AlertCall& call);
+  void EndDebt(const AlertCall& call);
 
   Time awake_since_;
   std::optional<Trackers> trackers_;  // Set from the first Step until Resign.
   std::vector<ToldAlert> sent_;
+  std::vector<ToldAlert> ended_;
   std::vector<QueuedCall> queue_;
 };
 

@@ -37,7 +37,7 @@ class AlertOutboxTest : public ::testing::Test {
   }
 
   void ChangeLeader() {
-    const std::vector<ToldAlert> sent = outbox_.sent();
+    const std::vector<ToldAlert> sent = outbox_.ToStore();
     outbox_ = AlertOutbox(Time{});
     outbox_.RestoreSent(sent);
   }
@@ -150,6 +150,43 @@ TEST_F(AlertOutboxTest, ADestinationThatAcceptsLateGetsTheEndToo) {
   Pass(1min, {});
   EXPECT_EQ(got_["mail"], (Lines{"warning", "ended"}));
   EXPECT_EQ(got_["log"], (Lines{"warning", "ended"}));
+}
+
+TEST_F(AlertOutboxTest, TheNextLeaderSendsWhatOneDestinationStillLacks) {
+  for (const std::vector<Alert>& alerts :
+       {std::vector{Web(Severity::kWarning)}, {Web(Severity::kCritical)}, {}}) {
+    failing_ = {"mail"};
+    Pass(5min, alerts);
+    ChangeLeader();
+    failing_.clear();
+    Pass(5min, alerts);
+  }
+  EXPECT_EQ(got_["mail"], (Lines{"warning", "critical", "ended"}));
+  EXPECT_EQ(got_["log"], got_["mail"]);
+  EXPECT_TRUE(outbox_.ToStore().empty());
+}
+
+TEST_F(AlertOutboxTest, AnOwedResolutionNeitherHidesNorEndsTheNextOutage) {
+  Pass(5min, {Web(Severity::kWarning)});
+  failing_ = {"mail"};
+  Pass(5min, {});
+  ChangeLeader();
+  Pass(5min, {Web(Severity::kWarning)});
+  failing_.clear();
+  Pass(20min, {Web(Severity::kWarning)});
+  EXPECT_EQ(got_["log"], (Lines{"warning", "ended", "warning"}));
+  EXPECT_EQ(got_["mail"], (Lines{"warning", "warning"}));
+}
+
+TEST_F(AlertOutboxTest, NothingStaysOwedToADestinationThatIsRemovedOrKeepsFailing) {
+  Pass(5min, {Web(Severity::kCritical)});
+  failing_ = {"mail", "log"};
+  Pass(5min, {});
+  destinations_.pop_back();
+  Pass(5s, {});
+  EXPECT_EQ(outbox_.ToStore().at(0).owed, Lines{"mail"});
+  Pass(2h, {});
+  EXPECT_TRUE(outbox_.ToStore().empty());
 }
 
 TEST_F(AlertOutboxTest, ARetryNeverFollowsAHigherSeverity) {

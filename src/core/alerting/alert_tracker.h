@@ -16,6 +16,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,8 @@ struct ToldAlert {
   std::string subject = {};
   // The names of the addresses that accepted the alert. It is empty if an older release sent the alert.
   std::vector<std::string> recipients = {};
+  std::vector<std::string> owed = {};   // the addresses that still lack the newest message about this problem
+  std::optional<WallMs> ended_ms = {};  // Set once an address has accepted the resolution.
   friend bool operator==(const ToldAlert&, const ToldAlert&) = default;
 };
 
