@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "core/model/format.h"
 
 namespace hs {
 namespace {
@@ -14,6 +15,7 @@ constexpr Duration kAlertRetryMax = 5min;
 constexpr Duration kAlertRisePatience = 1min;
 constexpr Duration kAlertFallPatience = 10min;
 constexpr unsigned kAlertTriesMax = 16;  // about an hour
+constexpr const char* kFirstReleaseWithOwedAlerts = "0.6.0";
 
 bool IsResolution(const AlertMessage& message) { return message.kind == AlertMessage::Kind::kEnded; }
 
@@ -69,9 +71,14 @@ std::vector<AlertCall> AlertOutbox::Step(Time now, WallMs wall_ms,
   return StartCalls(now, alerts);
 }
 
-std::vector<ToldAlert> AlertOutbox::ToStore() const {
+// An older release takes every stored alert for open, and would not announce the problem's return.
+std::vector<ToldAlert> AlertOutbox::ToStore(const MemberTable& members) const {
+  const auto is_older = [](const auto& entry) {
+    return entry.second.state != MemberState::kLeft &&
+           PrecedesRelease(entry.second.meta->version, kFirstReleaseWithOwedAlerts);
+  };
   std::vector<ToldAlert> stored = sent_;
-  stored.append_range(ended_);
+  if (!ended_.empty() && std::ranges::none_of(members, is_older)) stored.append_range(ended_);
   return stored;
 }
 
@@ -129,7 +136,9 @@ void AlertOutbox::RecordFalls(Time now, const std::vector<Alert>& alerts,
     const auto alert = std::ranges::find(alerts, sent.key, &Alert::key);
     if (alert == alerts.end() || alert->severity >= sent.severity) continue;
     const Time since = lower_since[sent.key] = before.contains(sent.key) ? before.at(sent.key) : now;
-    if (now - since >= kAlertFallPatience) sent.severity = alert->severity;
+    if (now - since < kAlertFallPatience) continue;
+    sent.severity = alert->severity;
+    sent.owed.clear();
   }
 }
 
@@ -185,8 +194,9 @@ std::vector<AlertCall> AlertOutbox::StartCalls(Time now, const std::vector<Alert
     const auto occupies = [&](const QueuedCall& other) {
       return other.under_way && other.call.address.name == queued.call.address.name;
     };
-    if (std::ranges::count(alerts, queued.call.message.alert.key, &Alert::key) > 0)
-      queued.is_muted = IsMutedMessage(queued.call.message, alerts);
+    const bool is_present = std::ranges::contains(alerts, queued.call.message.alert.key, &Alert::key);
+    if (is_present && IsResolution(queued.call.message)) continue;
+    if (is_present) queued.is_muted = IsMutedMessage(queued.call.message, alerts);
     if (queued.is_muted || now < queued.next || std::ranges::any_of(queue_, occupies)) continue;
     queued.under_way = true;
     started.push_back(queued.call);

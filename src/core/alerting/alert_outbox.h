@@ -11,6 +11,7 @@
 //  5. No call announces a problem while it is silenced. A silence does not affect resolutions.
 //  6. A message that one destination has accepted is owed to the others, also by the next leader. The debt
 //     ends with a later message about the problem, or after about an hour of failed calls by one leader.
+//  7. No call resolves a problem while it is present.
 //
 // The caller stores ToStore() where the next leader finds it.
 #pragma once
@@ -22,6 +23,7 @@
 
 #include "core/alerting/alert_address.h"
 #include "core/alerting/alert_tracker.h"
+#include "core/model/member.h"
 
 namespace hs {
 
@@ -53,7 +55,7 @@ class AlertOutbox {
   // The same, without those whose resolution is due. A failing destination can hold that back for ever.
   std::vector<ToldAlert> Unresolved() const;
   // sent(), and the resolved alerts whose resolution is still owed.
-  std::vector<ToldAlert> ToStore() const;
+  std::vector<ToldAlert> ToStore(const MemberTable& members) const;
   void RestoreSent(const std::vector<ToldAlert>& stored);
 
  private:

@@ -37,7 +37,7 @@ class AlertOutboxTest : public ::testing::Test {
   }
 
   void ChangeLeader() {
-    const std::vector<ToldAlert> sent = outbox_.ToStore();
+    const std::vector<ToldAlert> sent = outbox_.ToStore(members_);
     outbox_ = AlertOutbox(Time{});
     outbox_.RestoreSent(sent);
   }
@@ -47,6 +47,7 @@ class AlertOutboxTest : public ::testing::Test {
   std::vector<AlertDestination> destinations_{{{.name = "phone"}, Severity::kCritical},
                                               {{.name = "mail"}, Severity::kWarning},
                                               {{.name = "log"}, Severity::kInfo}};
+  MemberTable members_;
   std::set<std::string> failing_, hanging_;
   std::vector<AlertCall> open_;
   std::map<std::string, Lines> got_;
@@ -163,7 +164,7 @@ TEST_F(AlertOutboxTest, TheNextLeaderSendsWhatOneDestinationStillLacks) {
   }
   EXPECT_EQ(got_["mail"], (Lines{"warning", "critical", "ended"}));
   EXPECT_EQ(got_["log"], got_["mail"]);
-  EXPECT_TRUE(outbox_.ToStore().empty());
+  EXPECT_TRUE(outbox_.ToStore(members_).empty());
 }
 
 TEST_F(AlertOutboxTest, AnOwedResolutionNeitherHidesNorEndsTheNextOutage) {
@@ -171,11 +172,30 @@ TEST_F(AlertOutboxTest, AnOwedResolutionNeitherHidesNorEndsTheNextOutage) {
   failing_ = {"mail"};
   Pass(5min, {});
   ChangeLeader();
-  Pass(5min, {Web(Severity::kWarning)});
   failing_.clear();
   Pass(20min, {Web(Severity::kWarning)});
   EXPECT_EQ(got_["log"], (Lines{"warning", "ended", "warning"}));
   EXPECT_EQ(got_["mail"], (Lines{"warning", "warning"}));
+}
+
+TEST_F(AlertOutboxTest, AnOwedRiseIsDroppedOnceTheSeverityHasFallen) {
+  Pass(5min, {Web(Severity::kWarning)});
+  failing_ = {"mail"};
+  Pass(5min, {Web(Severity::kCritical)});
+  Pass(11min, {Web(Severity::kWarning)});
+  failing_.clear();
+  Pass(20min, {Web(Severity::kWarning)});
+  EXPECT_EQ(got_["mail"], Lines{"warning"});
+}
+
+TEST_F(AlertOutboxTest, AnOwedResolutionIsNotStoredWhereAnOlderReleaseMayLead) {
+  Pass(5min, {Web(Severity::kWarning)});
+  failing_ = {"mail"};
+  Pass(5min, {});
+  members_[NodeId{}].meta.Edit().version = "0.6.0";
+  EXPECT_EQ(outbox_.ToStore(members_).size(), 1U);
+  members_[NodeId{}].meta.Edit().version = "0.5.0";
+  EXPECT_TRUE(outbox_.ToStore(members_).empty());
 }
 
 TEST_F(AlertOutboxTest, NothingStaysOwedToADestinationThatIsRemovedOrKeepsFailing) {
@@ -184,9 +204,9 @@ TEST_F(AlertOutboxTest, NothingStaysOwedToADestinationThatIsRemovedOrKeepsFailin
   Pass(5min, {});
   destinations_.pop_back();
   Pass(5s, {});
-  EXPECT_EQ(outbox_.ToStore().at(0).owed, Lines{"mail"});
+  EXPECT_EQ(outbox_.ToStore(members_).at(0).owed, Lines{"mail"});
   Pass(2h, {});
-  EXPECT_TRUE(outbox_.ToStore().empty());
+  EXPECT_TRUE(outbox_.ToStore(members_).empty());
 }
 
 TEST_F(AlertOutboxTest, ARetryNeverFollowsAHigherSeverity) {

@@ -66,12 +66,13 @@ void BoxAlerts::OnPulse(const Turn& turn) {
   if (!std::exchange(leads_, true)) return;
   const NodeView view = turn.View();
   if (!std::exchange(knows_sent_, true)) outbox_.RestoreSent(source_->read_sent(view));
-  const std::vector<ToldAlert> sent = outbox_.ToStore();
+  const std::vector<ToldAlert> sent = outbox_.ToStore(turn.node.Members());
   const std::vector<Alert> alerts = source_->find(view, outbox_.Unresolved());
   EmitEvents(turn, view.wall_ms, alerts);
   for (AlertCall& call : outbox_.Step(now, view.wall_ms, destinations, alerts))
     turn.Do(SendAlert{std::move(call.id), std::move(call.address), std::move(call.message)});
-  if (outbox_.ToStore() != sent) StoreAlertList(turn, source_->pack_sent(outbox_.ToStore()));
+  if (outbox_.ToStore(turn.node.Members()) != sent)
+    StoreAlertList(turn, source_->pack_sent(outbox_.ToStore(turn.node.Members())));
 }
 
 void BoxAlerts::SendHeartbeats(const Turn& turn) {
@@ -99,9 +100,10 @@ void BoxAlerts::Sent(const Turn& turn, const AlertSent& result) {
   if (result.id == kHeartbeatCallId)
     return heartbeats_.RecordResult(turn.now.mono, result.address, result.error.empty());
   if (!knows_sent_) outbox_.RestoreSent(source_->read_sent(turn.View()));  // another node may have sent more
-  const std::vector<ToldAlert> sent = outbox_.ToStore();
+  const std::vector<ToldAlert> sent = outbox_.ToStore(turn.node.Members());
   outbox_.RecordResult(turn.now.mono, result.id, result.address, result.error.empty());
-  if (outbox_.ToStore() != sent) StoreAlertList(turn, source_->pack_sent(outbox_.ToStore()));
+  if (outbox_.ToStore(turn.node.Members()) != sent)
+    StoreAlertList(turn, source_->pack_sent(outbox_.ToStore(turn.node.Members())));
 }
 
 void BoxAlerts::RecordAddressResult(const Turn& turn, const AlertSent& result) {
