@@ -1,6 +1,8 @@
 #include "sim/data/object_checker.h"
 
 #include <algorithm>
+#include <limits>
+#include <span>
 
 namespace hs::sim {
 namespace {
@@ -17,6 +19,16 @@ bool WasKnown(const ObjectCall& call, NodeId id) {
     const WorldBox* box = FindBox(*view, id);
     return box != nullptr && !box->replaced;
   });
+}
+
+// The fewest boxes that could hold copies in any view of the call, and at least 1.
+std::size_t FewestPlaces(const ObjectCall& call) {
+  std::size_t fewest = std::numeric_limits<std::size_t>::max();
+  for (const auto& view : call.views) {
+    const auto places = static_cast<std::size_t>(std::ranges::count(view->boxes, true, &WorldBox::placed));
+    fewest = std::clamp<std::size_t>(places, 1, fewest);
+  }
+  return fewest;
 }
 
 }  // namespace
@@ -46,9 +58,10 @@ void ObjectChecker::CheckCopiesOf(const ObjectCall& call, const ObjectRecord& re
   std::size_t owed = record.kind == ObjectKind::kRemoved ? 1 : record.copies;
   // A newer version may have come meanwhile, and ask for fewer.
   for (const NodeId& box : boxes) owed = std::min<std::size_t>(owed, disks_.at(box).at(record.name).copies);
-  for (const auto& view : call.views) {
-    const auto places = static_cast<std::size_t>(std::ranges::count(view->boxes, true, &WorldBox::placed));
-    owed = std::clamp<std::size_t>(places, 1, owed);
+  owed = std::min(owed, FewestPlaces(call));
+  // A box that learned of a drain before the caller may have dropped its copy meanwhile.
+  for (const auto& [name, places] : std::span(drops_).subspan(call.drops)) {
+    if (name == record.name) owed = std::min(owed, places);
   }
   if (boxes.size() + (disks_lost_ - call.disks_lost) < owed)
     violations_.push_back(call.who + what + record.name + " with " + std::to_string(boxes.size()) + " of " +
@@ -69,6 +82,7 @@ void ObjectChecker::OnAcknowledged(const ObjectCall& call, const ObjectRecord& r
 
 void ObjectChecker::OnDropped(const ObjectCall& call, const ObjectRecord& record) {
   CheckCopiesOf(call, record, " drops a copy and leaves ");
+  drops_.emplace_back(record.name, FewestPlaces(call));
   if (DisksWith(record).empty()) acknowledged_.erase(record.name);  // the same
 }
 

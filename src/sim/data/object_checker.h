@@ -31,6 +31,7 @@ struct ObjectCall {
   std::vector<std::shared_ptr<const DataWorld>> views;  // that it has used
   std::set<NodeId> unheard;                             // did not answer one of its requests
   std::size_t disks_lost = 0;                           // before it began
+  std::size_t drops = 0;                                // of copies by repair, before it began
 };
 
 // Versions, each with the disks that had it or a newer one when an operation began.
@@ -45,6 +46,7 @@ class ObjectChecker {
   void OnDropped(const ObjectCall& call, const ObjectRecord& record);
   void OnDiskLost();
   std::size_t disks_lost() const { return disks_lost_; }
+  std::size_t drops() const { return drops_.size(); }
 
   OwedVersions Acknowledged(const std::string& prefix) const;
   // `shown`: without removals.
@@ -84,6 +86,8 @@ class ObjectChecker {
   std::map<std::string, ObjectVersion> removals_;  // the newest that reached a disk
   std::map<std::pair<std::string, std::string>, std::uint64_t> first_results_;  // when put, by job and name
   std::size_t disks_lost_ = 0;
+  // For each dropped copy, the object's name and the number of boxes that could hold copies.
+  std::vector<std::pair<std::string, std::size_t>> drops_;
   std::vector<std::string> violations_;
 };
 

@@ -20,6 +20,7 @@ ObjectClient::ObjectClient(ObjectBoxes& boxes, HostIndex host, Duration skew)
   call_.who = std::to_string(ToSeconds(boxes.world().now().time_since_epoch()) - 3600) + " s, " +
               boxes.world().host(host).meta.name;
   call_.disks_lost = Checker().disks_lost();
+  call_.drops = Checker().drops();
 }
 
 ObjectChecker& ObjectClient::Checker() {
