@@ -102,7 +102,8 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   Divider::Outcome divided;
   const bool divides = region_leader && sight.map.Several();
   if (divides) divided = region_leader->divider.Step(sight, division_);
-  if (divided.own != nullptr) share.Take(*divided.own, {sight.region.term, sight.self, division_});
+  if (divided.own != nullptr)
+    share.Take(*divided.own, {sight.region.term, sight.self, division_}, AllotmentsHere(sight, false));
 
   VersionWatch::Outcome judged = versions_.Look(sight, reports);
   PlanDraft draft = Draft(sight, input, reports, memory, share, std::move(judged.gates), prng);

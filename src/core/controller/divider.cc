@@ -116,8 +116,9 @@ Divider::Outcome Divider::Step(const Sight& sight, std::uint64_t& sequence) {
   for (RegionShare& share : shares) std::ranges::sort(share.allotments, {}, &Allotment::subject);
   std::ranges::sort(shares, {}, &RegionShare::region);
   if (shares != shares_) {
+    // The first division only repeats the regions' summaries. The gap keeps them from taking it as a raise.
+    sequence += shares_.empty() ? 2 : 1;
     shares_ = std::move(shares);
-    ++sequence;
   }
   const auto own = std::ranges::find(shares_, sight.map.own(), &RegionShare::region);
   HS_CHECK(own != shares_.end());

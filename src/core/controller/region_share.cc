@@ -29,19 +29,20 @@ bool ShareOfRegion::Read(const Sight& sight) {
   if (share == report.division.end()) return false;
   const PlanStamp stamp{report.stamp.term, sight.region_leader, report.division_sequence};
   if (follows_ == stamp && share_ == *share) return false;
-  const bool same_reign =
-      Knows(sight.map.own()) && follows_.term == stamp.term && follows_.controller == stamp.controller;
-  // Maximums that are only repeated raise nothing: a silent box that this node never met may hold them.
-  if (!same_reign || MaximumsOf(*share) != MaximumsOf(*share_))
-    maximums_ = TakeAllotments(AllotmentsHere(sight, false), MaximumsOf(*share), same_reign);
-  share_ = *share;
-  follows_ = stamp;
+  Take(*share, stamp, AllotmentsHere(sight, false));
   return true;
 }
 
-void ShareOfRegion::Take(const RegionShare& share, PlanStamp stamp) {
+void ShareOfRegion::Take(const RegionShare& share, PlanStamp stamp, const std::vector<Allotment>& held) {
+  const bool same_reign =
+      Knows(share.region) && follows_.term == stamp.term && follows_.controller == stamp.controller;
+  // The leader grants more only in the division after one that this region confirmed. After a gap, it may
+  // be repeating an outdated summary of this region.
+  const bool may_raise = same_reign && stamp.sequence == follows_.sequence + 1;
+  // Maximums that are only repeated raise nothing: a silent box that this node never met may hold them.
+  if (!same_reign || MaximumsOf(share) != MaximumsOf(*share_))
+    maximums_ = TakeAllotments(held, MaximumsOf(share), may_raise);
   share_ = share;
-  maximums_ = MaximumsOf(share);
   follows_ = stamp;
 }
 

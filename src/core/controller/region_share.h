@@ -22,8 +22,10 @@ class ShareOfRegion {
  public:
   // Reads the region leader's latest report. Returns true if this region's share changed.
   bool Read(const Sight& sight);
-  // Sets the share directly. The region leader uses this for its own region.
-  void Take(const RegionShare& share, PlanStamp stamp);
+  // Sets the share directly. The region leader uses this for its own region. `held` is what the region's
+  // reachable nodes hold of each replica limit and quota. The region may distribute more than that only if
+  // `stamp` directly follows the last one.
+  void Take(const RegionShare& share, PlanStamp stamp, const std::vector<Allotment>& held);
   // Call this when this node becomes the controller. The next Read then treats the region leader as new. A
   // new leader cannot raise this region's share of a replica limit or quota above the total that the region's
   // nodes already hold.
@@ -33,6 +35,7 @@ class ShareOfRegion {
   // Returns the stamp of the region leader's plan that assigned this region its part of each replica limit
   // and quota.
   const PlanStamp& follows() const { return follows_; }
+  const std::vector<Allotment>& maximums() const { return maximums_; }
 
   // Returns the services, each with the replica count that the region leader assigned to this region. A
   // service without an assignment keeps its current count, given in `staying`. That happens after a region
