@@ -231,6 +231,19 @@ TEST_F(MemoryGuardTest, AnEvictionThatDidNotHelpIsNotRepeated) {
   EXPECT_THAT(evicted_, ::testing::ElementsAre("db", "leak"));
 }
 
+TEST_F(MemoryGuardTest, ATinyReplicaThatDoesNotFitCostsNoLargeAndStableOne) {
+  Start("cache", 600);
+  outside_ = 380 << 20;
+  Pass(10s);
+  Start("proxy", 4);
+  Start("cron", 4);
+  for (int start = 0; start < 3; ++start) {
+    Start("web", 5);
+    Pass(10s);
+  }
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("web", "web", "web"));
+}
+
 TEST_F(MemoryGuardTest, AKillByTheKernelThatDidNotHelpIsNotRepeated) {
   Start("leak", 700);
   Start("db", 130);

@@ -81,6 +81,8 @@ void Leaks::Grow(const Host& host, HostMemory& memory) {
   std::uint64_t run = 0;
   for (const auto& [id, process] : host.processes) {
     if (!process.alive) continue;
+    if (memory.outside_bytes == 0)
+      memory.run_before_outside = std::max<std::uint64_t>(memory.run_before_outside, process.pid);
     if (process.spec.name == kLeakDatabase) ++databases;
     if (process.spec.name == kLeakApp) {
       ++apps;
@@ -108,6 +110,9 @@ void Leaks::Grow(const Host& host, HostMemory& memory) {
 
 void Leaks::CheckKill(const Host& host, HostMemory& memory, const MemoryUser& victim, const std::string& by) {
   if (victim.priority < kPriorityDefault || (victim.is_surplus && !victim.service.starts_with(kLeakStack)))
+    return;
+  if (memory.outside_bytes > 0 && victim.run > memory.run_before_outside &&
+      victim.used_bytes <= kLeakAppBytes)
     return;
   const bool leaks = victim.service == kLeakApp && memory.leaked_bytes > 0;
   if (!leaks && memory.watched >= kLeakWatchedLong)
