@@ -112,6 +112,12 @@ class Box:
             self.kernel.wait()
             self.kernel = None
 
+    def pause(self, seconds):
+        """Signals only the kernel. It traces the box's processes, and can panic if one of them gets such a signal."""
+        self.kernel.send_signal(signal.SIGSTOP)
+        time.sleep(seconds)
+        self.kernel.send_signal(signal.SIGCONT)
+
     def lose_timer_interrupt(self):
         """Withholds one SIGALRM from the kernel. Without `periodic_timer`, that can stop all timers until it is sent another."""
         def trace(request, passed=0):

@@ -1,6 +1,4 @@
 """The disk under a mirror hangs, is slow, or has an ext4 error, while its box stays on the network."""
-import os
-import signal
 import time
 
 import fault_kinds
@@ -59,8 +57,6 @@ class Patience(ShopCase):
     options = {**ShopCase.options, "settings": "--set mirror_patience=15000"}
 
     def test_a_writer_that_pauses_keeps_the_volume(self):
-        os.killpg(self.writer.kernel.pid, signal.SIGSTOP)
-        time.sleep(6)
-        os.killpg(self.writer.kernel.pid, signal.SIGCONT)
+        self.writer.pause(6)
         self.assertEqual(self.assert_whole_again(), (self.writer, self.follower))
         self.assertNotIn("mirror.alone", self.shop.command("events").stdout)
