@@ -17,11 +17,9 @@ std::vector<Allotment> MaximumsOf(const RegionShare& share) {
 }  // namespace
 
 bool ShareOfRegion::Read(const Sight& sight) {
-  if (!sight.map.Several()) {
-    *this = {};
-    return false;
-  }
-  if (sight.IsRegionLeader() || !sight.region_leader) return false;
+  // After a split or merger the nodes' parts move, so the share is void even if the old region comes back.
+  if (!sight.map.Several() || !Knows(sight.map.own())) *this = {};
+  if (!sight.map.Several() || sight.IsRegionLeader() || !sight.region_leader) return false;
   const auto body = sight.board.Region(sight.region_leader);
   if (body == nullptr) return false;
   const auto& report = std::get<RegionReport>(*body);

@@ -71,7 +71,7 @@ struct RegionReport {
   // The replicas and quotas assigned to each region, sorted by region. Only the region leader sets this
   // field.
   std::vector<RegionShare> division;
-  std::uint64_t division_sequence = 0;  // Counts the changes of `division` within the leader's term.
+  std::uint64_t division_sequence = 0;  // Rises with each change of `division` in the leader's term.
   // The digest of the documents that all the region's present nodes hold; 0: unknown.
   std::uint64_t documents = 0;
   std::vector<ReportExcerpt> excerpts;
