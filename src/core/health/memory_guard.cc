@@ -239,8 +239,7 @@ std::optional<Eviction> MemoryGuard::Relieve(Time now, const MemorySample& sampl
     std::optional<Eviction> eviction = Choose(now, sample, taken);
     if (eviction) {
       evicted_[eviction->user.run] = now;
-      // An eviction that frees less than a step cannot end a shortage, so its failure casts no suspicion on others.
-      if (eviction->user.used_bytes >= sample.level.StepBytes()) suspects_.RecordKill(now, eviction->user);
+      suspects_.RecordKill(now, eviction->user);
       helpless_since_ = kNever;
     }
     return eviction;

@@ -231,17 +231,27 @@ TEST_F(MemoryGuardTest, AnEvictionThatDidNotHelpIsNotRepeated) {
   EXPECT_THAT(evicted_, ::testing::ElementsAre("db", "leak"));
 }
 
-TEST_F(MemoryGuardTest, ATinyReplicaThatDoesNotFitCostsNoLargeAndStableOne) {
+TEST_F(MemoryGuardTest, AReplicaThatDoesNotFitBesideAProcessOutsideCostsNoStableOne) {
   Start("cache", 600);
   outside_ = 380 << 20;
   Pass(10s);
-  Start("proxy", 4);
-  Start("cron", 4);
   for (int start = 0; start < 3; ++start) {
-    Start("web", 5);
+    Start("web", 15);
     Pass(10s);
   }
   EXPECT_THAT(evicted_, ::testing::ElementsAre("web", "web", "web"));
+}
+
+TEST_F(MemoryGuardTest, ATinyReplicaIsNotEvictedAgainBesideAnOldLeakAndASmallProcessOutside) {
+  Start("leak", 830);
+  outside_ = 100 << 20;
+  Pass(10s);
+  Start("proxy", 6);
+  for (int start = 0; start < 2; ++start) {
+    Start("web", 8);
+    Pass(10s);
+  }
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("web", "leak"));
 }
 
 TEST_F(MemoryGuardTest, AKillByTheKernelThatDidNotHelpIsNotRepeated) {

@@ -26,6 +26,7 @@ bool MemorySuspects::RecordSample(Time now, const MemorySample& sample) {
   });
   std::erase_if(kills_, [now](const auto& entry) { return entry.second.Uses(now) == 0; });
   CountKernelKills(now, sample);
+  outside_bytes_ = sample.outside ? sample.outside->bytes : 0;
   bool rose = false;
   for (const MemoryUser& user : sample.users) {
     Run& run = runs_.try_emplace(user.run, Run{.started = now}).first->second;
@@ -93,8 +94,10 @@ std::uint64_t MemorySuspects::BlamedBytes(Time now, const MemoryUser& holder,
   if (spares_data) blamed = gained;
   if (!WasKilledInVain(now, grower)) return blamed;
   if (run.peak_at > kills_.at(grower.service).used_at()) blamed = gained;
-  // Size alone is weak evidence, so that eviction is not repeated either.
-  if (excess >= 2 * grower.used_bytes.value_or(0) && (spares_data || !WasKilledInVain(now, holder)))
+  // Size alone is weak evidence. So that eviction is not repeated either, and a process outside of a similar size
+  // is as likely a cause.
+  const bool stands_out = excess >= 2 * outside_bytes_ && !WasKilledInVain(now, holder);
+  if (excess >= 2 * grower.used_bytes.value_or(0) && (spares_data || stands_out))
     blamed = std::max(blamed, excess / 4);
   return blamed;
 }

@@ -68,6 +68,7 @@ class MemorySuspects {
   std::map<std::uint64_t, Run> runs_;    // The memory history of each replica, command or task.
   std::map<std::string, Remedy> kills_;  // The recent out-of-memory kills of each service.
   std::map<ReplicaId, KernelKills> kernel_kills_;
+  std::uint64_t outside_bytes_ = 0;  // The size of the largest process outside the cluster.
 };
 
 }  // namespace hs

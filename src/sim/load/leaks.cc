@@ -17,6 +17,12 @@ constexpr std::uint64_t kLeakAppBytes = 5 << 20;
 constexpr std::uint64_t kLeakOutsideLeavesBytes = 15 << 20;
 constexpr std::uint64_t kLeakFastestBytes = 20 << 20;  // in a tick
 
+std::map<std::string, int> ReplicasByService(const Host& host) {
+  std::map<std::string, int> replicas;
+  for (const auto& [id, process] : host.processes) replicas[process.spec.name] += process.alive ? 1 : 0;
+  return replicas;
+}
+
 }  // namespace
 
 Leaks::Leaks(World& world, Ledger& ledger, MemoryModel& model, Prng prng,
@@ -81,8 +87,6 @@ void Leaks::Grow(const Host& host, HostMemory& memory) {
   std::uint64_t run = 0;
   for (const auto& [id, process] : host.processes) {
     if (!process.alive) continue;
-    if (memory.outside_bytes == 0)
-      memory.run_before_outside = std::max<std::uint64_t>(memory.run_before_outside, process.pid);
     if (process.spec.name == kLeakDatabase) ++databases;
     if (process.spec.name == kLeakApp) {
       ++apps;
@@ -98,6 +102,7 @@ void Leaks::Grow(const Host& host, HostMemory& memory) {
     memory.outside_bytes = 0;
     memory.outside_watched = {};
   } else {
+    if (memory.outside_bytes == 0) memory.replicas_before_outside = ReplicasByService(host);
     model_.SetOutside(host.index, 0);
     const std::uint64_t left =
         std::max(model_.FreeBytes(host), kLeakOutsideLeavesBytes) - kLeakOutsideLeavesBytes;
@@ -111,9 +116,6 @@ void Leaks::Grow(const Host& host, HostMemory& memory) {
 void Leaks::CheckKill(const Host& host, HostMemory& memory, const MemoryUser& victim, const std::string& by) {
   if (victim.priority < kPriorityDefault || (victim.is_surplus && !victim.service.starts_with(kLeakStack)))
     return;
-  if (memory.outside_bytes > 0 && victim.run > memory.run_before_outside &&
-      victim.used_bytes <= kLeakAppBytes)
-    return;
   const bool leaks = victim.service == kLeakApp && memory.leaked_bytes > 0;
   if (!leaks && memory.watched >= kLeakWatchedLong)
     violations_.push_back(by + " of " + host.meta.name + " kills " + victim.service +
@@ -121,11 +123,19 @@ void Leaks::CheckKill(const Host& host, HostMemory& memory, const MemoryUser& vi
   memory.leaks_bytes = memory.leaked_bytes = 0;
 }
 
+bool Leaks::IsAddedBesideOutside(const Host& host, const MemoryUser& victim) {
+  HostMemory& memory = boxes_[host.index];
+  return memory.outside_bytes > 0 &&
+         model_.FreeBytes(host) < MemoryFloorOf(host.meta.capacity.memory_bytes) &&
+         ReplicasByService(host)[victim.service] > memory.replicas_before_outside[victim.service];
+}
+
 void Leaks::OnEffect(Time /*now*/, const Host& host, const BoxOutput& output) {
   const auto* evict = std::get_if<EvictWork>(&output);
   if (evict == nullptr) return;
   ++counts_[kLeaksEvicted];
-  CheckKill(host, boxes_[host.index], evict->eviction.user, "the agent");
+  if (!IsAddedBesideOutside(host, evict->eviction.user))
+    CheckKill(host, boxes_[host.index], evict->eviction.user, "the agent");
 }
 
 void Leaks::CheckOutsideNamed(const Host& host, HostMemory& memory) {

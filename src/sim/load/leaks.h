@@ -1,8 +1,8 @@
 // A service that leaks beside a larger database, and a process outside the cluster that fills a box.
 //
 // The checker asks:
-//  1. Only work that leaks, has a lower priority or is above its service's minimum is evicted. So may be a small
-//     replica that starts while a process outside the cluster fills the box.
+//  1. Only work that leaks, has a lower priority or is above its service's minimum is evicted. So may be an
+//     additional replica that does not fit beside a process outside the cluster.
 //  2. No box runs out of memory while its agent runs.
 //  3. Without the agent the kernel kills the leak, by the scores that the agent has left.
 //  4. A process outside the cluster is named.
@@ -47,7 +47,7 @@ class Leaks : public Watcher {
     std::uint64_t leaked_bytes = 0;
     Time outside_until{};  // a process outside the cluster takes what is left
     std::uint64_t outside_bytes = 0;
-    std::uint64_t run_before_outside = 0;  // the newest run from before that process
+    std::map<std::string, int> replicas_before_outside;  // by service
     Duration outside_watched{};
   };
 
@@ -55,6 +55,7 @@ class Leaks : public Watcher {
   void Tick();
   void Grow(const Host& host, HostMemory& memory);
   void CheckOutsideNamed(const Host& host, HostMemory& memory);
+  bool IsAddedBesideOutside(const Host& host, const MemoryUser& victim);
   void CheckKill(const Host& host, HostMemory& memory, const MemoryUser& victim, const std::string& by);
 
   World& world_;
