@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <fstream>
+#include <sstream>
 #include <utility>
 
 #include "runtime/network/kernel_changes.h"
@@ -45,7 +46,7 @@ Result<std::string> ListingBy(std::vector<std::string> words) {
   if (words.front().empty()) return BadInput(name + " is missing");
   Result<ProgramEnd> end = Run(words, {.timeout = kListingPatience});
   if (!end) return std::unexpected(end.error());
-  if (!end->ok()) return BadInput(name + " failed: " + end->error.substr(0, end->error.find('\n')));
+  if (!end->ok()) return BadInput(name + " failed: " + WhyListingFailed(*end));
   return std::move(end->out);
 }
 
@@ -63,6 +64,17 @@ bool DropsForwardedIpv6(const std::string& listing) {
 }
 
 }  // namespace
+
+std::string WhyListingFailed(const ProgramEnd& end) {
+  if (end.timed_out) return "it took longer than " + std::to_string(kListingPatience / 1s) + " s";
+  if (end.signal != 0) return "it ended with signal " + std::to_string(end.signal);
+  if (end.truncated) return "it lists too many rules";
+  std::istringstream lines(end.error);
+  // nft first warns about the tables of iptables, which every box with Docker or ufw has.
+  for (std::string line; std::getline(lines, line);)
+    if (!line.empty() && !line.starts_with("# Warning")) return line;
+  return "it ended with code " + std::to_string(end.exit_code);
+}
 
 Result<firewall::Ruleset> ReadBoxRules() {
   const Result<std::string> listing = NftListing();

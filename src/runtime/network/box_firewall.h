@@ -14,11 +14,14 @@
 #include "core/firewall/openings.h"
 #include "core/firewall/verdict.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 
 // The rules of nftables and iptables-legacy as they are now.
 Result<firewall::Ruleset> ReadBoxRules();
+// Returns why nft or iptables-legacy did not list the rules.
+std::string WhyListingFailed(const ProgramEnd& end);
 
 class BoxFirewall {
  public:
