@@ -75,10 +75,20 @@ awaitable<Result<void>> CheckHaproxyConfig(std::string binary, std::string path)
   const std::vector<std::string> argv = {program, "-c", "-f", path};
   const Result<ProgramEnd> end = co_await RunAsync(argv, kHaproxyStart);
   if (!end) co_return std::unexpected(end.error());
+  if (end->exit_code == 0) co_return Result<void>{};
+  const std::string why = WhyHaproxyFailed(*end);
+  // Any other signal is a crash, which one service's lines may cause.
   if (end->exit_code == 128 + SIGKILL)
-    co_return Fail(Reaction::kRetryLater, "HAProxy did not finish its check of the new configuration");
-  if (end->exit_code != 0) co_return BadInput("HAProxy refuses the new configuration: " + AlertsOf(end->out));
-  co_return Result<void>{};
+    co_return Fail(Reaction::kRetryLater,
+                   "HAProxy did not finish its check of the new configuration: " + why);
+  co_return BadInput("HAProxy refuses the new configuration: " + why);
+}
+
+std::string WhyHaproxyFailed(const ProgramEnd& end) {
+  if (end.signal == 0) return AlertsOf(end.out);
+  // HAProxy prints the cause of a crash.
+  const bool explains = end.signal != SIGKILL && !end.out.empty();
+  return WhyKilled(end, kHaproxyStart) + (explains ? ": " + AlertsOf(end.out) : "");
 }
 
 }  // namespace hs

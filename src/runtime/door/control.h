@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 
@@ -20,5 +21,8 @@ inline constexpr Duration kHaproxyStart = 20s;  // to read its configuration, at
 
 // Whether HAProxy takes this configuration; else its words.
 boost::asio::awaitable<Result<void>> CheckHaproxyConfig(std::string binary, std::string path);
+
+// Returns the cause for a run of HAProxy that was given kHaproxyStart and has failed.
+std::string WhyHaproxyFailed(const ProgramEnd& end);
 
 }  // namespace hs

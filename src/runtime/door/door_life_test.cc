@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include "runtime/door/control.h"
 #include "runtime/door/door_fixture_test.h"
 #include "runtime/os/files.h"
 #include "runtime/os/rights_test.h"
@@ -232,6 +233,26 @@ TEST_F(DoorWorld, AMissingHaproxyIsSaidWithWhatToDo) {
   EXPECT_TRUE(Eventually([&] {
     return StatusOf(box) == "haproxy is not installed: apt-get install haproxy";
   })) << StatusOf(box);
+}
+
+TEST_F(DoorWorld, AHaproxyThatIsKilledWhileItStartsIsReportedWithTheSignal) {
+  Box& box = MakeBox(1);
+  OnLoop([&] { box.door.reset(); });
+  box.config.binary = folder_ + "/killed";
+  ASSERT_TRUE(ReplaceFile(box.config.binary, "#!/bin/sh\necho a harmless warning\nkill -KILL $$\n", 0700));
+  OpenDoor(box);
+  Apply(box, Web({}, {}));
+  EXPECT_TRUE(Eventually([&] { return StatusOf(box) == "HAProxy does not start: it ended with signal 9"; }))
+      << StatusOf(box);
+}
+
+TEST(HaproxyEnd, ATimeoutIsNamedAndACrashKeepsItsOutput) {
+  const auto why = [](int signal, bool timed_out, std::string out) {
+    return WhyHaproxyFailed({128 + signal, signal, timed_out, false, std::move(out), {}});
+  };
+  EXPECT_EQ(why(SIGKILL, true, ""), "it took longer than 20 s");
+  EXPECT_EQ(why(SIGABRT, false, "FATAL: bug condition\n"), "it ended with signal 6: FATAL: bug condition");
+  EXPECT_EQ(why(SIGSEGV, false, ""), "it ended with signal 11");
 }
 
 }  // namespace

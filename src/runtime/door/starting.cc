@@ -65,7 +65,7 @@ awaitable<Result<void>> StartHaproxy(const DoorConfig& config, std::string socke
   const Result<ProgramEnd> end = co_await RunAsync(argv, kHaproxyStart);
   if (!end) co_return std::unexpected(end.error());
   if (end->exit_code != 0)
-    co_return Fail(Reaction::kRetryLater, "HAProxy does not start: " + AlertsOf(end->out));
+    co_return Fail(Reaction::kRetryLater, "HAProxy does not start: " + WhyHaproxyFailed(*end));
   co_return Result<void>{};
 }
 

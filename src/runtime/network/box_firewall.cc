@@ -66,8 +66,7 @@ bool DropsForwardedIpv6(const std::string& listing) {
 }  // namespace
 
 std::string WhyListingFailed(const ProgramEnd& end) {
-  if (end.timed_out) return "it took longer than " + std::to_string(kListingPatience / 1s) + " s";
-  if (end.signal != 0) return "it ended with signal " + std::to_string(end.signal);
+  if (std::string why = WhyKilled(end, kListingPatience); !why.empty()) return why;
   if (end.truncated) return "it lists too many rules";
   std::istringstream lines(end.error);
   // nft first warns about the tables of iptables, which every box with Docker or ufw has.

@@ -116,13 +116,18 @@ Result<ProgramEnd> Run(const std::vector<std::string>& words, const RunOptions& 
   return end;
 }
 
+std::string WhyKilled(const ProgramEnd& end, Duration timeout) {
+  if (end.timed_out) return "it took longer than " + std::to_string(timeout / 1s) + " s";
+  return end.signal == 0 ? "" : "it ended with signal " + std::to_string(end.signal);
+}
+
 Result<void> RunChecked(const std::vector<std::string>& words, const RunOptions& options) {
   const Result<ProgramEnd> end = Run(words, options);
   if (!end) return Fail(Reaction::kRetryLater, end.error().message);
   if (end->exit_code == 0) return {};
   if (end->timed_out)
-    return Fail(Reaction::kRetryLater, "it took longer than " + std::to_string(options.timeout / 1s) +
-                                           " s and was aborted: does the disk hang?");
+    return Fail(Reaction::kRetryLater,
+                WhyKilled(*end, options.timeout) + " and was aborted: does the disk hang?");
   std::string said = end->error.substr(0, end->error.find_last_not_of("\n ") + 1);
   if (said.empty())
     said = words[0] + " ended with " +
