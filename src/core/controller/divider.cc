@@ -95,13 +95,15 @@ Divider::Outcome Divider::Step(const Sight& sight, std::uint64_t& sequence) {
   }
   if (!sight.intent_known) return {};
   const auto services = ServicesToDivide(sight, words);
+  const auto is_suspect = [](const auto& entry) { return entry.second.state == MemberState::kSuspect; };
   Outcome outcome;
   outcome.pending = division_.Step({.now = sight.now,
                                     .regions = sight.map.leaves(),
                                     .services = services,
                                     .moves_at_once = sight.tunables.moves_at_once,
                                     .pause = sight.tunables.move_pause,
-                                    .deadline = sight.tunables.rollout_deadline});
+                                    .deadline = sight.tunables.rollout_deadline,
+                                    .has_suspect = std::ranges::any_of(sight.members, is_suspect)});
   outcome.look_again_at = division_.NextDeadline();
   std::vector<RegionShare> shares;
   for (const RegionId leaf : sight.map.leaves()) {

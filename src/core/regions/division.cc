@@ -102,6 +102,7 @@ void Division::Move(const DivisionInput& input, const ServiceToDivide& service, 
   // Where a redeploy has stopped, what is there is kept.
   if (Sum(service.missing) > 0 && At(service.missing, *from) == 0) return;
   const bool well = Covered(service, entry.told) >= service.wanted && Sum(service.staying) <= service.wanted;
+  if (input.has_suspect && At(service.missing, *from) == 0) return;
   if (!well || moves_ >= input.moves_at_once) return;
   if (input.now < entry.not_before) {
     look_again_at_ = std::min(look_again_at_, entry.not_before);

@@ -17,6 +17,7 @@ struct Cluster {
   ServiceToDivide web{.name = "web", .wanted = 6, .target = {{1, 2}, {5, 2}, {6, 2}}};
   Division division;
   Time now = kStart;
+  bool has_suspect = false;
   std::vector<std::string> pending;
 
   CountByRegion Told() {
@@ -25,7 +26,8 @@ struct Cluster {
                              .services = {web},
                              .moves_at_once = 4,
                              .pause = 500ms,
-                             .deadline = 60s});
+                             .deadline = 60s,
+                             .has_suspect = has_suspect});
     return *division.SharesOf("web");
   }
   // What the regions say once they have done it.
@@ -67,6 +69,28 @@ TEST(Division, AMoveStartsBeforeItStops) {
   EXPECT_EQ(c.Told(), (CountByRegion{{1, 4}, {5, 2}, {6, 1}})) << "until it is healthy there";
   c.web.staying[6] = c.web.healthy[6] = 1;
   EXPECT_EQ(c.Told(), (CountByRegion{{1, 3}, {5, 2}, {6, 1}}));
+}
+
+TEST(Division, ASuspectedBoxDelaysMovesButNoMissingReplica) {
+  Cluster c;
+  c.has_suspect = true;
+  c.Obey();
+  c.web.target = {{1, 1}, {5, 2}, {6, 3}};
+  EXPECT_EQ(c.Told(), (CountByRegion{{1, 2}, {5, 2}, {6, 2}}));
+  c.has_suspect = false;
+  EXPECT_EQ(c.Told(), (CountByRegion{{1, 2}, {5, 2}, {6, 3}}));
+  c.has_suspect = true;
+  c.Obey();
+  EXPECT_EQ(c.Told(), c.web.target) << "a move that has begun ends";
+}
+
+TEST(Division, ASuspectedBoxDelaysNoMoveOutOfARegionWithoutRoom) {
+  Cluster c;
+  c.Obey();
+  c.has_suspect = true;
+  c.web.target = {{1, 1}, {5, 2}, {6, 3}};
+  c.web.missing = {{1, 1}};
+  EXPECT_EQ(c.Told(), (CountByRegion{{1, 2}, {5, 2}, {6, 3}}));
 }
 
 TEST(Division, AMoveThatDoesNotGetHealthyIsTakenBackAndNotTriedAgainSoon) {
