@@ -10,21 +10,36 @@ constexpr Duration kTimersStalledAfter = 15s;
 // Meanwhile each answer repeats the reason, in case a datagram is lost.
 constexpr Duration kTimersSilentAfter = kTimersStalledAfter + 3s;
 constexpr Duration kCountedPerDatagramMax = 1s;
+constexpr Duration kPauseLeast = 6s;  // A Tick is missing.
+constexpr Duration kBacklogReadWithin = 5s;
+// A clock that stops right after a pause is found this much later at most.
+constexpr Duration kBacklogMax = 5min;
 // The neighbour on the ring probes most often, and is among the first senders.
 constexpr std::size_t kTimedSendersMax = 64;
 
 }  // namespace
 
+Duration TimerWatch::RecordInput(Time now) {
+  const Duration gap = now - std::exchange(heard_at_, now);
+  if (gap >= kPauseLeast) {
+    backlog_ = std::min(backlog_ + gap, kBacklogMax);
+    resumed_at_ = now;
+  }
+  return gap;
+}
+
 void TimerWatch::RecordTick(Time now) {
+  RecordInput(now);
+  if (now - resumed_at_ >= kBacklogReadWithin) backlog_ = {};
   state_ = State::kRunning;
-  ticked_at_ = heard_at_ = now;
+  ticked_at_ = now;
   counted_ = {};
   senders_.clear();
 }
 
 void TimerWatch::RecordDatagram(Time now, NodeId from, WallMs sent_ms) {
-  counted_ += std::min(now - std::exchange(heard_at_, now), kCountedPerDatagramMax);
-  const Duration outside = CountBySender(from, sent_ms);
+  counted_ += std::min(RecordInput(now), kCountedPerDatagramMax);
+  const Duration outside = CountBySender(from, sent_ms) - backlog_;
   // Datagrams that queued up during a pause span much time too, but this box's clock has counted that pause.
   const bool clock_stopped = now - ticked_at_ < outside / 2;
   const Duration waited = clock_stopped ? outside : counted_;

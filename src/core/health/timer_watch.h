@@ -6,7 +6,7 @@
 // Invariants:
 //  1. NextDeadline() asks for a Tick every 5 s, so an idle box is never mistaken for a stalled box.
 //  2. Each datagram adds at most 1 s to the measured time, so a pause or a clock jump does not count as a
-//     stall.
+//     stall. The senders' time counts only beyond the length of a recent pause, since its datagrams queued up.
 //  3. Any Tick ends a stall, however late the Tick is.
 #pragma once
 
@@ -41,11 +41,15 @@ class TimerWatch {
     WallMs sent_ms = 0;
     Duration counted{};
   };
+  // Returns the time since the last Tick or datagram.
+  Duration RecordInput(Time now);
   Duration CountBySender(NodeId from, WallMs sent_ms);
 
   State state_ = State::kRunning;
   Time ticked_at_;
   Time heard_at_;
+  Duration backlog_{};  // the recent long times without any input, together
+  Time resumed_at_{};
   // The time since the last timer fired. `counted_` measures it by this box's clock, and `senders_` by the
   // timestamps in other boxes' datagrams.
   Duration counted_{};

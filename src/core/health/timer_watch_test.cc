@@ -36,6 +36,28 @@ TEST_F(TimerWatchTest, TheBacklogOfAPauseIsNoStall) {
   EXPECT_EQ(Receive(1200, 1ms, 500ms), State::kRunning);
 }
 
+TEST_F(TimerWatchTest, TheBacklogOfAPauseIsNoStallAfterOverdueTicksEither) {
+  for (const int read_first : {0, 3}) {
+    now_ += 30s;
+    Receive(read_first, 1ms, 500ms);
+    watch_.RecordTick(now_);
+    watch_.RecordTick(now_ += 1ms);
+    EXPECT_EQ(Receive(60, 1ms, 500ms), State::kRunning);
+  }
+  watch_.RecordTick(now_ += 5s);
+  EXPECT_EQ(Receive(32, 0ms, 500ms), State::kStalled) << "a clock that stops later";
+}
+
+TEST_F(TimerWatchTest, TheBacklogsOfPausesAddUp) {
+  for (const Duration pause : {60s, 9s, 9s}) watch_.RecordTick(now_ += pause);
+  EXPECT_EQ(Receive(2 * 78, 1ms, 500ms), State::kRunning);
+}
+
+TEST_F(TimerWatchTest, AClockThatStopsRightAfterALongPauseIsFoundWithinMinutes) {
+  watch_.RecordTick(now_ += 1h);
+  EXPECT_EQ(Receive(320, 0ms, 1s), State::kSilent);
+}
+
 TEST_F(TimerWatchTest, ASenderWhoseClockJumpsCausesNoStall) {
   for (int i = 0; i < 100; ++i) {
     EXPECT_EQ(Receive(1, 1ms, 24h), State::kRunning);
