@@ -26,6 +26,7 @@ class BoxMemory {
   void Measured(const Turn& turn, const WorkMemoryMeasured& measured);
 
   const std::vector<Condition>& troubles() const { return troubles_; }
+  const std::set<ReplicaId>& surplus() const { return surplus_; }
 
  private:
   std::map<std::string, MemoryGuard> guards_;

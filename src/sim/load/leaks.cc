@@ -131,6 +131,8 @@ bool Leaks::IsAddedBesideOutside(const Host& host, const MemoryUser& victim) {
 }
 
 void Leaks::OnEffect(Time /*now*/, const Host& host, const BoxOutput& output) {
+  if (std::holds_alternative<SetKernelScores>(output))
+    boxes_[host.index].surplus = host.box->memory().surplus();
   const auto* evict = std::get_if<EvictWork>(&output);
   if (evict == nullptr) return;
   ++counts_[kLeaksEvicted];
@@ -154,7 +156,8 @@ void Leaks::Tick() {
     HostMemory& memory = boxes_[index];
     Grow(host, memory);
     if (!host.Thinking()) memory.awake = {};
-    if (const std::optional<MemoryUser> victim = model_.KillIfFull(index)) {
+    if (std::optional<MemoryUser> victim = model_.KillIfFull(index)) {
+      victim->is_surplus = memory.surplus.contains(victim->id);
       ++counts_["leaks killed by the kernel"];
       if (memory.awake >= kLeakWatchedLong)
         violations_.push_back(host.meta.name + " runs out of memory while its agent runs");

@@ -4,12 +4,13 @@
 //  1. Only work that leaks, has a lower priority or is above its service's minimum is evicted. So may be an
 //     additional replica that does not fit beside a process outside the cluster.
 //  2. No box runs out of memory while its agent runs.
-//  3. Without the agent the kernel kills the leak, by the scores that the agent has left.
+//  3. Without the agent the kernel kills a surplus replica or the leak, by the scores that the agent has left.
 //  4. A process outside the cluster is named.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,7 @@ class Leaks : public Watcher {
     std::uint64_t outside_bytes = 0;
     std::map<std::string, int> replicas_before_outside;  // by service
     Duration outside_watched{};
+    std::set<ReplicaId> surplus;  // when the agent last gave the kernel its scores
   };
 
   Documents DocumentsOn(HostIndex host) const;
