@@ -19,6 +19,8 @@ constexpr Duration kRenewerTakesOver = 1s;
 
 AddressBoxes::AddressBoxes(World& world, const IpAddress& ip, Prng prng, Hooks hooks)
     : world_(world), ip_(ip), prng_(prng), hooks_(std::move(hooks)), boxes_(world.size()) {
+  for (HostIndex index = 0; index < world.size(); ++index)
+    boxes_[index].power_losses = world.host(index).power_losses;
   world.Watch(this);
   EachLook();
 }
