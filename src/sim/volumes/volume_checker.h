@@ -11,6 +11,7 @@
 //
 // Two exceptions are limits of the design. A volume that is first used during a cut may be made on both sides. And a box that
 // restarts may run its service on its own rows until it hears that the volume has come back elsewhere.
+// That replica may still be ending, on the rows that were set aside, when the next one starts.
 #pragma once
 
 #include <cstdint>

@@ -102,6 +102,16 @@ void VolumeHosts::OnStarted(Time /*now*/, const Host& host) {
   for (auto& [name, folder] : box.folders) folder->rows.resize(folder->durable);
 }
 
+bool VolumeHosts::EndsOnKeptData(HostIndex host, ReplicaId id) const {
+  const Writer& writer = boxes_[host].writers.at(id);
+  const auto folder = boxes_[host].folders.find(writer.volume);
+  if (folder != boxes_[host].folders.end() && folder->second == writer.folder) return false;
+  return world_.host(host).Running() &&
+         std::ranges::any_of(world_.host(host).node->OwnReplicas(), [&](const ReplicaStatus& status) {
+           return status.id == id && status.state == ReplicaState::kStopping;
+         });
+}
+
 void VolumeHosts::FindWriters() {
   for (HostIndex i = 0; i < world_.size(); ++i) {
     const auto& processes = world_.host(i).processes;
@@ -120,7 +130,8 @@ void VolumeHosts::FindWriters() {
       std::vector<HostIndex> others;
       for (HostIndex other = 0; other < world_.size(); ++other) {
         for (const auto& [replica, writer] : boxes_[other].writers) {
-          if (writer.volume == volume) others.push_back(other);
+          if (writer.volume == volume && (other == i || !EndsOnKeptData(other, replica)))
+            others.push_back(other);
         }
       }
       checker_.OnStart(i, process.spec.name, volume, others);

@@ -76,6 +76,8 @@ class VolumeHosts : public Watcher {
   };
 
   void EachSecond();
+  // Returns whether the writer has been signalled, and its data is no longer the volume but a kept one.
+  bool EndsOnKeptData(HostIndex host, ReplicaId id) const;
   void FindWriters();
   void WriteRows(HostIndex host);
   void KeepLease(HostIndex host);
