@@ -28,6 +28,13 @@ const Assignment* Find(const PlanSlice& slice, ReplicaId id) {
   return found == slice.assignments.end() ? nullptr : &*found;
 }
 
+// Returns whether the controller has the box's report, or a plan for it that names the replica.
+bool MayKnowReplica(const Sight& controller, NodeId box, ReplicaId id) {
+  const KnownSlices slices = controller.Slices();
+  const auto slice = slices.find(box);
+  return controller.Reports().contains(box) || (slice != slices.end() && Find(*slice->second, id) != nullptr);
+}
+
 // No replica in the simulator needs to wait or to stop for a box that is two thirds empty.
 bool HasAmpleMemory(const Host& host) {
   return !host.memory || host.memory().level.available_bytes > host.meta.capacity.memory_bytes / 3 * 2;
@@ -109,6 +116,8 @@ void SafetyChecker::CheckOrderedStop(Time now, const Host& controller, const std
     for (const auto& [id, process] : box.processes) {
       if (!process.Answers(now) || ReplicaName(process.spec.name, id) != replica || StopsInCut(process.spec))
         continue;
+      // Two replicas can have the same name.
+      if (!MayKnowReplica(controller.node->See(), box.disk.node, id)) continue;
       const SpecHash version = HashOf(process.spec);
       const auto wanted = std::ranges::find(box.node->Services(), version, &DesiredService::hash);
       if (wanted == box.node->Services().end() || controller.node->See().wanted.specs().contains(version))
