@@ -11,8 +11,8 @@
 //  3. A newly seen region's share is the replicas that it already has. So a split, a merge or a new region
 //     leader moves nothing.
 //  4. Only one replica of a service moves between regions at a time, and only while the whole service is
-//     healthy. No move for balance begins while a box is suspected. If the new replica does not become healthy, the move
-//     is undone, and is retried only after a pause.
+//     healthy. No move for balance begins while a box is suspected. If the new replica does not become
+//     healthy, the move is undone, and is retried only after a pause.
 //
 // placement/outlook.h computes the target distribution. control/allotments.h splits the replica limits and
 // quotas.

@@ -47,7 +47,6 @@ struct ProgramEnd {
 };
 
 // Returns why the program did not exit by itself, such as "it took longer than 20 s". Empty if it exited.
-// What a killed program has printed is rarely the cause.
 std::string WhyKilled(const ProgramEnd& end, Duration timeout);
 
 // A file in memory: unlike a pipe it takes any size before the program reads. It is closed after a failure.

@@ -76,7 +76,7 @@ class VolumeHosts : public Watcher {
   };
 
   void EachSecond();
-  // Returns whether the writer has been signalled, and its data is no longer the volume but a kept one.
+  // Returns whether the writer is stopping, and its box has renamed its folder to VOLUME.kept-N.
   bool EndsOnKeptData(HostIndex host, ReplicaId id) const;
   void FindWriters();
   void WriteRows(HostIndex host);
